@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -80,7 +81,7 @@ func (d *draft) confirm(n *v1.Node) {
 		return a.GetWanted() != v1.Wanted_WANTED_SERVING && runs(n, a.GetService()) && n.GetSettings().GetDrain() == nil
 	})
 	joined := d.joinServing(n, reasons.New(reasons.ServedAtRestore))
-	if (undrained || slices.ContainsFunc(n.GetAssignments(), (*v1.Assignment).GetStandIn)) && d.since(schema3) {
+	if (undrained || slices.ContainsFunc(n.GetAssignments(), (*v1.Assignment).GetStandIn)) && d.since(schema.Third) {
 		d.rejoinScaled(n, undrained)
 	}
 	// Generations never decrease, even when the epoch changes.
@@ -109,7 +110,7 @@ func (d *draft) joinServing(n *v1.Node, reason *v1.Reason) (joined int) {
 	}
 	for _, r := range n.GetReports() {
 		// A service that starts again after a crash may be the only one, so it must not be stopped.
-		keeps := serves(r.GetService()) || d.since(schema3) && runs(n, r.GetService())
+		keeps := serves(r.GetService()) || d.since(schema.Third) && runs(n, r.GetService())
 		// For an agent in observe mode, draft.mirror adds the assignments.
 		if service := r.GetService(); keeps && node.Assignment(n, service) == nil && !node.Observes(n) {
 			a := d.servingAssignment(n, service, "", reason)

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -38,7 +39,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 	if old != nil {
 		drain.CreateTime, drain.StopDaemons = old.GetCreateTime(), old.GetStopDaemons()
 		drain.KeepQueue = old.GetKeepQueue()
-		if d.since(schema4) {
+		if d.since(schema.Fourth) {
 			drain = addOperatorsDrain(old, drain)
 		}
 		if proto.Equal(old, drain) {
@@ -50,7 +51,7 @@ func (d *draft) drainNode(before *v1.Node, c *storev1.DrainNode) *storev1.Result
 
 // acceptsOutage returns the value of NodeDrain.allow_stop.
 func (d *draft) acceptsOutage(allowed bool) *bool {
-	if !d.since(schema3) {
+	if !d.since(schema.Third) {
 		return nil
 	}
 	return &allowed

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -89,7 +90,7 @@ func TestADrainByHandLeavesTheGrantOfAnAbortedMaintenanceOpen(t *testing.T) {
 }
 
 func TestASecondDrainKeepsWhatItDoesNotNameSinceSchema4(t *testing.T) {
-	for schema, keeps := range map[uint32]bool{schema3: false, schema4: true} {
+	for schema, keeps := range map[uint32]bool{schema.Third: false, schema.Fourth: true} {
 		b := initialised(t)
 		b.schema = schema
 		b.nodes(1)

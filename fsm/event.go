@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -85,7 +86,7 @@ func (s *State) Later(clock time.Time) time.Time {
 func (d *draft) noteAccess(c *storev1.NoteAccess) *storev1.Result {
 	switch kind := c.GetKind(); {
 	case kind == EventSnapshotSaved, kind == EventUserCreated, kind == EventAccessRefused:
-	case kind == EventTokenRepeated && d.since(schema2):
+	case kind == EventTokenRepeated && d.since(schema.Second):
 	default:
 		return invalid(fmt.Errorf("%.80q is not a known kind of access", kind))
 	}

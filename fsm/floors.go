@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -122,7 +123,7 @@ func (d *draft) settleFloors() {
 
 // neverPassed returns the nodes that count as ready for a service, although its check has only ever failed.
 func (d *draft) neverPassed(service string) []string {
-	if !d.since(schema3) {
+	if !d.since(schema.Third) {
 		return nil
 	}
 	return slice.Map(slice.Filter(d.nodes.list(), func(n *v1.Node) bool { return node.CountsUnproven(n, service) }), (*v1.Node).GetId)

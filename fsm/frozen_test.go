@@ -59,7 +59,13 @@ var notRules = []string{
 }
 
 // movedRules has the present name of each released constant that has moved or was renamed.
-var movedRules = map[string]string{}
+var movedRules = map[string]string{
+	"fsm.schema1": "fsm/schema.First",
+	"fsm.schema2": "fsm/schema.Second",
+	"fsm.schema3": "fsm/schema.Third",
+	"fsm.schema4": "fsm/schema.Fourth",
+	"fsm.schema5": "fsm/schema.Fifth",
+}
 
 func TestLimitsAndDefaultsChangeOnlyWithASchema(t *testing.T) {
 	now := frozen.Constants(t, "..")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/naming"
@@ -95,7 +96,7 @@ func (d *draft) rename(old, before *v1.Node, c *storev1.RegisterNode, claims *v1
 	after.Id, after.Claims, after.RegisterTime = c.GetId(), claims, d.env.GetTime()
 	after.Process, after.AgentVersion, after.ReportedGeneration = c.GetProcess(), clip(c.GetVersion()), c.GetReportedGeneration()
 	after.AgentCapability, after.BootId = c.GetCapability(), clip(c.GetBootId())
-	if d.since(schema2) {
+	if d.since(schema.Second) {
 		after.Trust = c.GetTrust()
 	}
 	after.Generation = max(old.GetGeneration(), before.GetGeneration(), c.GetReportedGeneration()) + 1

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/reasons"
@@ -54,7 +55,7 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 		d.changeNodeState(before, c, kind)
 		result.Changed = true
 	}
-	if d.since(schema2) && c.GetState() == v1.NodeState_NODE_STATE_SUSPECT && d.closePorts(d.nodes.get(c.GetId()), c.GetClosedServices()) {
+	if d.since(schema.Second) && c.GetState() == v1.NodeState_NODE_STATE_SUSPECT && d.closePorts(d.nodes.get(c.GetId()), c.GetClosedServices()) {
 		result.Changed = true
 	}
 	return nil
@@ -94,7 +95,7 @@ func (d *draft) changeNodeState(before *v1.Node, c *storev1.NodeStateChange, kin
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
 	why := boundReason(c.GetReason())
-	if mail := node.Stranded(after); mail != nil && d.since(schema2) {
+	if mail := node.Stranded(after); mail != nil && d.since(schema.Second) {
 		why = reasons.With(mail, why)
 	}
 	d.emit(&v1.Event{Kind: kind, Node: c.GetId(), Reason: why, Before: enum.Word(before.GetState())})

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -44,10 +45,10 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 			Pools: d.formerPools(d.nodes.get(id)),
 		})
 	}
-	if d.since(schema3) {
+	if d.since(schema.Third) {
 		d.noteUnchecked(m)
 	}
-	if d.since(schema4) {
+	if d.since(schema.Fourth) {
 		m.KnownEvidence = d.knownEvidence()
 	}
 	if err := copyAcceptedGrades(m, c.GetAcceptedGrades()); err != nil {
@@ -180,7 +181,7 @@ func (d *draft) abortMaintenance(c *storev1.AbortMaintenance) *storev1.Result {
 		return refused(codeFailedPrecondition, reasons.NoMaintenance)
 	}
 	d.endMaintenance(reasons.Quote(c.GetReason()), func(e *v1.MaintenanceNode) bool {
-		return maintenance.Untouched(e) && e.GetFailure() == nil || d.since(schema3) && maintenance.MayGiveBack(d.maintenance, d.nodes.get(e.GetNode()))
+		return maintenance.Untouched(e) && e.GetFailure() == nil || d.since(schema.Third) && maintenance.MayGiveBack(d.maintenance, d.nodes.get(e.GetNode()))
 	})
 	return &storev1.Result{Changed: true}
 }
@@ -202,7 +203,7 @@ func (d *draft) endMaintenance(why *v1.Reason, chosen func(*v1.MaintenanceNode) 
 // endRestoredMaintenance ends a maintenance that a snapshot brought back. Work may have begun on any of
 // its drained nodes since then, so each stays drained until its agent reports that it serves.
 func (d *draft) endRestoredMaintenance() {
-	if d.since(schema3) && maintenance.Active(d.maintenance) {
+	if d.since(schema.Third) && maintenance.Active(d.maintenance) {
 		d.endMaintenance(reasons.New(reasons.EndedByRestore), func(*v1.MaintenanceNode) bool { return false })
 	}
 }
@@ -211,10 +212,10 @@ func (d *draft) endRestoredMaintenance() {
 // after a restore. Its work has ended, or has not begun.
 func (d *draft) forgetRestoredDrain(n *v1.Node) (undrained bool) {
 	serves := node.Serves
-	if d.since(schema4) {
+	if d.since(schema.Fourth) {
 		serves = node.Exists
 	}
-	if d.since(schema3) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), serves) {
+	if d.since(schema.Third) && maintenance.OwnsDrain(n) && slices.ContainsFunc(n.GetReports(), serves) {
 		n.Settings = copySettings(n.GetSettings())
 		n.Settings.Drain = nil
 		d.emit(&v1.Event{Kind: EventNodeUndrain, Node: n.GetId()})

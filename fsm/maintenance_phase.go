@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -14,7 +15,7 @@ import (
 
 // enterPhase begins a phase, and makes the node's drain fit it.
 func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
-	if e.GetPhase() == maintenance.Pending && d.since(schema5) {
+	if e.GetPhase() == maintenance.Pending && d.since(schema.Fifth) {
 		d.notePools(e)
 	}
 	e.Phase, e.ChangeTime = phase, d.env.GetTime()
@@ -62,7 +63,7 @@ func (d *draft) takeNode(e *v1.MaintenanceNode) {
 	switch old := n.GetSettings().GetDrain(); {
 	case old == nil:
 		d.beginDrain(n, drain, reasons.New(reasons.ForMaintenance))
-	case d.since(schema4) && !maintenance.OwnsDrain(n) && old.GetMaintenance() != m.GetId():
+	case d.since(schema.Fourth) && !maintenance.OwnsDrain(n) && old.GetMaintenance() != m.GetId():
 		d.beginDrain(n, addMaintenancesDrain(old, drain), reasons.New(reasons.ForMaintenance))
 	}
 }

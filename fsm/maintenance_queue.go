@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -44,7 +45,7 @@ func TakesQueueUnattended(topology *v1.Topology, from *v1.Node, daemon string, t
 	if !source.GetMovesQueue() || !maintenance.KnowsQueueChoice(from) {
 		return false
 	}
-	way, why := wayOfQueue(schema4, topology, from, daemon, to)
+	way, why := wayOfQueue(schema.Fourth, topology, from, daemon, to)
 	if why != "" {
 		return false
 	}

@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
@@ -65,7 +66,7 @@ func TestAMaintenanceMovesMailOnlyToANodeThatComparesIt(t *testing.T) {
 		from, to uint32
 		moves    bool
 	}{{maintenance.MoveQueue, 4, 4, true}, {maintenance.MoveQueue, 4, 3, false}, {maintenance.MoveQueue, 3, 4, false}, {maintenance.KeepQueue, 4, 4, false}} {
-		b := withQueueToMove(t, schema4, map[string]uint32{"node-1": c.from, "node-2": c.to})
+		b := withQueueToMove(t, schema.Fourth, map[string]uint32{"node-1": c.from, "node-2": c.to})
 		b.mustDo(&storev1.StartMaintenance{Nodes: []string{"node-1"}, Settings: &v1.MaintenanceSettings{Work: maintenance.Restart, Queue: c.queue}})
 		run := b.m.State().Maintenance().GetRun()
 		b.mustDo(&storev1.AdvanceMaintenance{Run: run, Node: "node-1", Phase: maintenance.Pending, NextPhase: maintenance.Draining})

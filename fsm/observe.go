@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -84,7 +85,7 @@ func (d *draft) mirror(n *v1.Node) {
 // belongsInSet reports whether a set that follows an agent's reports must let a service serve.
 // Otherwise the agent would stop it.
 func (d *draft) belongsInSet(r *v1.ServiceReport) bool {
-	if d.since(schema4) {
+	if d.since(schema.Fourth) {
 		return node.Exists(r)
 	}
 	return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING

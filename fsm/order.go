@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -18,7 +19,7 @@ func (s *State) RolloutOrder() *storev1.RolloutOrder { return s.order }
 // no approval. If another order is still open, the two are merged, and a pause applies to
 // both.
 func (d *draft) openOrder(before *v1.Node) {
-	approvesAll := !d.since(schema3) || d.order.GetOpen() && len(d.order.GetNodes()) == 0
+	approvesAll := !d.since(schema.Third) || d.order.GetOpen() && len(d.order.GetNodes()) == 0
 	if !d.order.GetOpen() {
 		d.sizeForOrder(d.effective, before)
 		d.order = &storev1.RolloutOrder{Open: true}
@@ -40,14 +41,14 @@ func (d *draft) orderTopology(effective *v1.Topology, allowBelowFloor bool) {
 	// The first topology has no canary, because there is no earlier one to go back to.
 	if d.revision() > 0 && effective.GetPolicy().GetRollout().GetCanary() > 0 {
 		d.order.Canary = &v1.Canary{}
-		if d.since(schema4) {
+		if d.since(schema.Fourth) {
 			d.order.Canary.StartTime = d.env.GetTime()
 			d.order.Canary.KnownEvidence = d.knownEvidence()
 		}
 	}
 	// After an edit of a comment, there is nothing new to try. A new canary would
 	// give the untested change to one more node.
-	if d.since(schema5) && before.GetOpen() && proto.Equal(effective, d.effective) {
+	if d.since(schema.Fifth) && before.GetOpen() && proto.Equal(effective, d.effective) {
 		d.order.Pause, d.order.Canary = before.GetPause(), before.GetCanary()
 	}
 	if before.GetOpen() && before.GetFromRevision() != 0 {

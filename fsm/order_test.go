@@ -5,12 +5,13 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
 
 func TestAnEditOfACommentKeepsTheCanaryAndThePause(t *testing.T) {
-	for schema, keeps := range map[uint32]bool{schema4: false, schema5: true} {
+	for schema, keeps := range map[uint32]bool{schema.Fourth: false, schema.Fifth: true} {
 		b := withCanary(t, 0)
 		b.schema = schema
 		b.mustDo(b.wave(rebalance(start("node-3", "imap"))))

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/poolsize"
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -24,7 +25,7 @@ func (c *core) KeepsSizes() *v1.Reason {
 	switch {
 	case c.safeMode != nil:
 		return reasons.New(reasons.SizesKept)
-	case maintenance.Active(c.maintenance) && (c.order.GetOpen() || c.cluster.GetSchema() < schema3):
+	case maintenance.Active(c.maintenance) && (c.order.GetOpen() || c.cluster.GetSchema() < schema.Third):
 		return reasons.New(reasons.SizesKept, "during", "maintenance")
 	case c.order.GetOpen():
 		return reasons.New(reasons.SizesKept, "during", "rollout")
@@ -93,7 +94,7 @@ func (d *draft) sizeForOrder(effective *v1.Topology, ordered *v1.Node) {
 		if n.GetId() == ordered.GetId() {
 			n = ordered
 		}
-		return d.since(schema3) && node.SlotGone(n, p.GetServices(), d.effective.GetPolicy(), d.now())
+		return d.since(schema.Third) && node.SlotGone(n, p.GetServices(), d.effective.GetPolicy(), d.now())
 	})
 	for i, s := range sizes {
 		sizes[i] = d.setSize(s)
@@ -105,7 +106,7 @@ func (d *draft) sizeForOrder(effective *v1.Topology, ordered *v1.Node) {
 // stays, because only the leader can tell that it has ended.
 func (d *draft) setSize(wanted *v1.PoolSize) *v1.PoolSize {
 	old := poolsize.Find(d.sizes, wanted.GetPool())
-	if wanted != old && d.since(schema3) {
+	if wanted != old && d.since(schema.Third) {
 		wanted.Limit, wanted.Needed, wanted.Missing = old.GetLimit(), old.GetNeeded(), old.GetMissing()
 	}
 	return d.resize(old, wanted)

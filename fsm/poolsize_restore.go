@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/poolsize"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -87,7 +88,7 @@ func (d *draft) takeSlot(n *v1.Node, pool *v1.Pool) {
 		}
 	}
 	n.Assignments = kept
-	if d.since(schema4) {
+	if d.since(schema.Fourth) {
 		d.forgetApprovedMoves(n.GetId(), pool.GetName())
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -53,7 +54,7 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	}
 	after.QueueMove = &v1.QueueMove{
 		Id: d.index, Daemon: daemon, To: c.GetTo(), Host: way.host, Port: way.port, ToDaemon: way.daemon, KeepHeld: c.GetKeepHeld(),
-		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema3) && sameStore(before, target),
+		StillHeld: stillHeld(before, daemon, c), SameStore: d.since(schema.Third) && sameStore(before, target),
 		AllowOtherTls: c.GetAllowOtherTls(), AllowOtherTransport: c.GetAllowOtherTransport(),
 		FallbackHost: way.fallback.GetHost(), FallbackPort: way.fallback.GetPort(),
 		Actor: actor, CreateTime: d.env.GetTime(),

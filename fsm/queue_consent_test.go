@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
@@ -12,10 +13,10 @@ func TestAMoveWithConsentNeedsBothAgentsToKnowIt(t *testing.T) {
 		schema, from, to uint32
 		refusal, nodes   string
 	}{
-		{schema5, 5, 5, "", ""},
-		{schema5, 4, 5, reasons.AgentsTooOld, "node-1"},
-		{schema5, 5, 4, reasons.AgentsTooOld, "node-2"},
-		{schema4, 5, 5, reasons.SchemaNotRead, ""},
+		{schema.Fifth, 5, 5, "", ""},
+		{schema.Fifth, 4, 5, reasons.AgentsTooOld, "node-1"},
+		{schema.Fifth, 5, 4, reasons.AgentsTooOld, "node-2"},
+		{schema.Fourth, 5, 5, reasons.SchemaNotRead, ""},
 	} {
 		for _, move := range []*storev1.MoveQueue{{AllowOtherTls: true}, {AllowOtherTransport: true}} {
 			b := withQueueToMove(t, c.schema, map[string]uint32{"node-1": c.from, "node-2": c.to, "node-3": 4})

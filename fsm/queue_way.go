@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
@@ -36,10 +37,10 @@ func wayOfQueue(rules uint32, topology *v1.Topology, from *v1.Node, daemon strin
 		return queueWay{}, "sends"
 	}
 	endpoints := smtpEndpoints(to)
-	if rules >= schema3 {
+	if rules >= schema.Third {
 		endpoints = reachedFrom(from, to, endpoints)
 		if way := agentWay(from, daemon, to, endpoints); way.daemon != "" && way.host != "" {
-			if rules >= schema4 {
+			if rules >= schema.Fourth {
 				way.fallback = firstPlain(endpoints)
 			}
 			return way, ""

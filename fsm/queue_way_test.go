@@ -3,6 +3,7 @@ package fsm
 import (
 	"testing"
 
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -76,7 +77,7 @@ func TestAMoveBetweenAgentsHasAnSMTPPortFromSchema4On(t *testing.T) {
 	at := func(endpoints ...*v1.Endpoint) *v1.NodeClaims {
 		return &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: endpoints}}}
 	}
-	for schema, want := range map[uint32]uint32{schema3: 0, schema4: 2525} {
+	for schema, want := range map[uint32]uint32{schema.Third: 0, schema.Fourth: 2525} {
 		b := blank(t, standardLimits)
 		b.schema = schema
 		b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema}})

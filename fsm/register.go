@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/enum"
 	"roster/proto/naming"
@@ -96,7 +97,7 @@ func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *sto
 	// The agent holds a set that this state does not know, so the state was
 	// restored from an older one. The agent must not get an empty set.
 	n.Unconfirmed = c.GetReportedGeneration() > 0
-	n.NeedsPool = d.since(schema3) && d.effective != nil && node.Observes(n) && !n.GetUnconfirmed()
+	n.NeedsPool = d.since(schema.Third) && d.effective != nil && node.Observes(n) && !n.GetUnconfirmed()
 	d.emit(&v1.Event{Kind: EventNodeRegistered, Node: n.GetId()})
 	return d.putNode(nil, n)
 }

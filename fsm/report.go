@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -44,7 +45,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	if !sameReports(reports, before.GetReports()) {
 		after.Reports = reports
 	}
-	if d.since(schema2) {
+	if d.since(schema.Second) {
 		after.HostMembers = d.knownMembers(c.GetHostMembers())
 		d.recordDaemons(before, after, c.GetDaemons())
 	}
@@ -66,7 +67,7 @@ func (d *draft) againstReport(before *v1.Node, c *storev1.ReportNode) *storev1.R
 		return refused(codeFailedPrecondition, reasons.OtherInstance, "node", c.GetId())
 	case d.retired(before):
 		return refused(codeFailedPrecondition, reasons.NodeRemoved, "node", c.GetId())
-	case before.GetRenamedTo() != "" && d.since(schema3):
+	case before.GetRenamedTo() != "" && d.since(schema.Third):
 		return refused(codeAborted, reasons.NodeRenamed, "node", c.GetId(), "name", before.GetRenamedTo())
 	case c.GetReportedGeneration() < before.GetReportedGeneration():
 		return refused(codeAborted, reasons.StaleReport, "node", c.GetId(), "generation", reasons.Number(before.GetReportedGeneration()), "reported", reasons.Number(c.GetReportedGeneration()))

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/canonical"
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
@@ -32,12 +33,12 @@ func keyOf(r *storev1.RequestRecord) requestKey {
 const maxRequestIDAhead = 24 * time.Hour
 
 // parseRequestID reads a UUID (RFC 9562) in its usual form. Before schema 3 it must be a UUIDv7.
-func parseRequestID(s string, schema uint32) (uuid.UUID, error) {
+func parseRequestID(s string, rules uint32) (uuid.UUID, error) {
 	id, err := uuid.Parse(s)
 	if err != nil || len(s) != 36 { // Parse also accepts forms of other lengths.
 		return id, fmt.Errorf("request id %.40q is not a UUID", s)
 	}
-	if schema < schema3 && !hasTime(id) {
+	if rules < schema.Third && !hasTime(id) {
 		return id, fmt.Errorf("request id %q is not a UUIDv7; let the client make it", s)
 	}
 	return id, nil

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -150,8 +151,8 @@ func TestAnyUUIDIsDoneOnceWhileItsResultIsKept(t *testing.T) {
 
 func TestBeforeSchema3ARequestIDIsAUUIDv7(t *testing.T) {
 	b := blank(t, standardLimits)
-	b.schema = schema2
-	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema2}})
+	b.schema = schema.Second
+	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema.Second}})
 	b.nodes(1)
 	for _, id := range []string{"019cbc9e-0000-4000-8000-000000000001", "019cbc9e-0000-7000-c000-000000000001"} {
 		if r := b.send(b.request(id, operator, "7")); r.GetRefusal().GetReason().GetCode() != reasons.RequestIDInvalid {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"roster/fsm/floor"
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -32,7 +33,7 @@ func (l *loader) takeHeader(h *storev1.SnapshotHeader) error {
 		return errFuture
 	}
 	for _, caller := range sortedKeys(h.GetEvicted()) {
-		id, err := parseRequestID(h.GetEvicted()[caller], schema1) // only a UUIDv7 is remembered
+		id, err := parseRequestID(h.GetEvicted()[caller], schema.First) // only a UUIDv7 is remembered
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -32,7 +33,7 @@ func (d *draft) pauseRollout(c *storev1.PauseRollout) *storev1.Result {
 func (d *draft) pause(by string, reason *v1.Reason) {
 	d.editOrder().Pause = &v1.Pause{Actor: by, CreateTime: d.env.GetTime(), Reason: reason}
 	// A new topology ends the pause, so a plan from before it must not be applied.
-	if d.since(schema5) {
+	if d.since(schema.Fifth) {
 		d.planningIndex = d.index
 	}
 	d.emit(&v1.Event{

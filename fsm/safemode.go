@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/schema"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -33,7 +34,7 @@ func (d *draft) updateSafeMode(c *storev1.SafeModeChange, result *storev1.Result
 		StartTime: d.env.GetTime(), Reason: boundReason(is.GetReason()), Slow: is.GetSlow(),
 		SilentNodes: firstNames(is.GetSilentNodes()), SilentNodeCount: is.GetSilentNodeCount(),
 		FailingNodes: firstNames(is.GetFailingNodes()), FailingNodeCount: is.GetFailingNodeCount(),
-		RegisteredNodeCount: is.GetRegisteredNodeCount(), CausedByChecks: is.GetCausedByChecks() && d.since(schema5),
+		RegisteredNodeCount: is.GetRegisteredNodeCount(), CausedByChecks: is.GetCausedByChecks() && d.since(schema.Fifth),
 	}
 	before := d.safeMode
 	if before != nil {

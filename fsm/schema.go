@@ -13,18 +13,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-const (
-	schema1 = 1
-	schema2 = 2
-	schema3 = 3
-	schema4 = 4
-	schema5 = 5
-	schema6 = 6
-
-	// Schema is the newest schema of commands and snapshots that this build reads.
-	// It reads all schemas from 1.
-	Schema = schema6
-)
+// Schema is the newest schema of commands and snapshots that this build reads.
+// It reads all schemas from 1.
+const Schema = schema.Sixth
 
 // since reports whether the rules of a schema apply to the current command.
 func (d *draft) since(n uint32) bool { return d.env.GetSchema() >= n }
@@ -56,7 +47,7 @@ func (s *State) RefuseNewerSchema(c *storev1.Command) *storev1.Result {
 		}
 	}
 	needs := needOf(c)
-	if needs.schema > max(schema1, s.cluster.GetSchema()) {
+	if needs.schema > max(schema.First, s.cluster.GetSchema()) {
 		return s.complete(schemaRefusal(needs.schema, s.MembersBelow(needs.schema), keysAfter(s.cluster.GetSchema(), c.GetApplyTopology().GetTopology())...))
 	}
 	if old := s.agentsBelow(needs.agents, c); len(old) > 0 {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -104,7 +105,7 @@ func (d *draft) setSettings(before *v1.Node, settings *v1.NodeSettings, event *v
 		d.loopIndex = d.index // even if the command only sets labels
 	}
 	takeEffect(after)
-	if !d.since(schema3) || !proto.Equal(before.GetSettings().GetDrain().GetDeadlineTime(), settings.GetDrain().GetDeadlineTime()) {
+	if !d.since(schema.Third) || !proto.Equal(before.GetSettings().GetDrain().GetDeadlineTime(), settings.GetDrain().GetDeadlineTime()) {
 		effect.ShortenDrains(after)
 	}
 	event.Node = after.GetId()
@@ -160,5 +161,5 @@ func (d *draft) mayWait(n *v1.Node, service string) bool {
 	unknownHealth := slices.ContainsFunc(node.Report(n, service).GetNotices(), func(notice *v1.Notice) bool {
 		return notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH
 	})
-	return !node.CountsForFloor(n, service) || unknownHealth && d.since(schema5) || d.rebalancesSessions(service)
+	return !node.CountsForFloor(n, service) || unknownHealth && d.since(schema.Fifth) || d.rebalancesSessions(service)
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 )
@@ -16,7 +17,7 @@ const sharesInTable = 4
 // added each row, and share is the table's limit.
 func (d *draft) refuseWithoutRoom(kind string, actors []string, share int) *storev1.Result {
 	own, room := 0, share
-	if d.since(schema5) {
+	if d.since(schema.Fifth) {
 		room = sharesInTable * share
 		for _, actor := range actors {
 			if actor == d.env.GetCaller() {

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -23,7 +24,7 @@ func TestOneCallerCannotFillATable(t *testing.T) {
 		"renderers": func(n int) proto.Message { return &storev1.ReportRenderer{Name: fmt.Sprint("lb-", n)} },
 		"verifiers": func(n int) proto.Message { return failedRound(fmt.Sprint("office-", n), "node-1", 1) },
 	} {
-		for schema, callers := range map[uint32]int{schema4: 1, schema5: sharesInTable} {
+		for schema, callers := range map[uint32]int{schema.Fourth: 1, schema.Fifth: sharesInTable} {
 			t.Run(fmt.Sprintf("%s with schema %d", name, schema), func(t *testing.T) {
 				b, rows := initialisedWith(t, low), 0
 				b.schema = schema

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/fsm/schema"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/naming"
@@ -38,7 +39,7 @@ func TokenID(secretHash []byte) string {
 func (s *State) Tokens() []*storev1.Token { return tableTokens.all(s.db.Txn(false)) }
 
 // RecordsRepeatedJoins reports whether the cluster's schema has the event token.repeated.
-func RecordsRepeatedJoins(s *State) bool { return s.cluster.GetSchema() >= schema2 }
+func RecordsRepeatedJoins(s *State) bool { return s.cluster.GetSchema() >= schema.Second }
 
 // RefuseToken returns why a join token cannot be used at a given time, or nil.
 func (s *State) RefuseToken(secretHash []byte, kind v1.TokenKind, now time.Time) *storev1.Refusal {

@@ -3,12 +3,13 @@ package fsm
 import (
 	"testing"
 
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestAnUnplacedNodeLeavesNoRegionBehindSinceSchema4(t *testing.T) {
-	for schema, want := range map[uint32]int{schema3: 1, schema4: 0} {
+	for schema, want := range map[uint32]int{schema.Third: 1, schema.Fourth: 0} {
 		b := initialised(t)
 		b.schema = schema
 		top := unified("imap")

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/fence"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -106,7 +107,7 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	r, after := node.Users(before), node.Copy(before)
 	t := d.userTable(r.GetStore())
 	h := slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, r.GetTicket())
-	if d.since(schema4) && h != nil && h.GetNode() != before.GetId() {
+	if d.since(schema.Fourth) && h != nil && h.GetNode() != before.GetId() {
 		return // it reports the ticket of another node
 	}
 	switch {

@@ -3,12 +3,13 @@ package fsm
 import (
 	"testing"
 
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestNodesWithOneAddressCountOnceForAWaveSinceSchema2(t *testing.T) {
-	for schema, refusals := range map[uint32]int{schema1: 0, schema2: 1} {
+	for schema, refusals := range map[uint32]int{schema.First: 0, schema.Second: 1} {
 		b := blank(t, standardLimits)
 		b.schema = schema
 		b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})

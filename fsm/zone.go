@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/effect"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -33,10 +34,10 @@ func (s *State) FormerPlaces() []*storev1.FormerPlace { return s.former }
 
 // keepNames remembers the places that a node leaves. after is nil for a removed node.
 func (d *draft) keepNames(before, after *v1.Node) {
-	if before == nil || !d.since(schema3) {
+	if before == nil || !d.since(schema.Third) {
 		return
 	}
-	if d.since(schema4) && node.WhollyUnplaced(before) {
+	if d.since(schema.Fourth) && node.WhollyUnplaced(before) {
 		return // it had no names, and must not push those of others out
 	}
 	if region := before.GetRegion(); region != "" && region != after.GetRegion() && d.effective.GetDns() != nil {
@@ -71,7 +72,7 @@ func (d *draft) remember(place *storev1.FormerPlace) {
 func (d *draft) advanceZone() {
 	now := d.now()
 	switch {
-	case !d.since(schema2):
+	case !d.since(schema.Second):
 	case d.base.cluster != nil && d.base.cluster.GetEpoch() != d.cluster.GetEpoch():
 		// The lost history may have had a clock that was ahead, or a burst of changes.
 		d.zoneVersion = max(d.zoneVersion+1, zoneTicks(now.Add(zoneDay)))
@@ -117,10 +118,10 @@ func zoneTicks(t time.Time) uint64 {
 // changesZone reports whether this entry changed anything that package traffic reads for the zone.
 func (d *draft) changesZone() bool {
 	if d.effective != d.base.effective || (d.safeMode == nil) != (d.base.safeMode == nil) || len(d.freezes.rows) > 0 ||
-		d.since(schema3) && d.safeMode != d.base.safeMode {
+		d.since(schema.Third) && d.safeMode != d.base.safeMode {
 		return true
 	}
-	if schema := d.cluster.GetSchema(); schema >= schema4 && schema != d.base.cluster.GetSchema() {
+	if now := d.cluster.GetSchema(); now >= schema.Fourth && now != d.base.cluster.GetSchema() {
 		return true
 	}
 	for id, m := range d.members.rows {
@@ -129,7 +130,7 @@ func (d *draft) changesZone() bool {
 		}
 	}
 	for id, after := range d.nodes.rows {
-		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) || d.since(schema3) && !sameVerdicts(before, after) {
+		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) || d.since(schema.Third) && !sameVerdicts(before, after) {
 			return true
 		}
 	}

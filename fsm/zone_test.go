@@ -46,7 +46,6 @@ func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
 func zoneOf(s *State) *zone.Zone {
 	answer := traffic.New(traffic.Cluster{
 		Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces(),
-		Schema: schema.Number(s.Cluster().GetSchema()),
 	}).Answer()
 	answer.Members = s.MemberAddresses()
 	return zone.Build(answer)
@@ -122,10 +121,10 @@ func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
 
 func TestTheRiseToSchema4ChangesTheSerial(t *testing.T) {
 	b := blank(t, standardLimits)
-	b.schema = schema3
+	b.schema = schema.Third
 	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
 	released := member("m1")
-	released.MaxSchema = schema3
+	released.MaxSchema = schema.Third
 	b.mustDo(&storev1.PutMember{Member: released})
 	b.topology(withZone(unified("imap")))
 	before := b.m.State()
@@ -185,7 +184,7 @@ func TestTheSerialOfAQuietZoneRisesInSmallSteps(t *testing.T) {
 
 func TestDNSNeedsSchema2(t *testing.T) {
 	b := blank(t, standardLimits)
-	b.schema = schema1
+	b.schema = schema.First
 	b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example"}})
 	b.refuse(reasons.SchemaNotRead, apply(withZone(unified("imap"))))
 	b.mustDo(&storev1.RaiseEpoch{Epoch: b.m.State().Cluster().GetEpoch() + 1})

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -134,8 +135,6 @@ func RepairRefusal(ack *v1.HeartbeatAck, age time.Duration) string {
 		return "the agent reaches no member"
 	case ack.GetAllowsRepairs():
 		return ""
-	case ack.GetRepairRefusal() == "":
-		return "the agent's member has an older release"
 	}
-	return ack.GetRepairRefusal()
+	return cmp.Or(ack.GetRepairRefusal(), "its member does not allow it")
 }

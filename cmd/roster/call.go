@@ -25,7 +25,7 @@ func call[Request, Response any](ctx context.Context, sh *shell, method func(con
 	if file, has := any(request).(interface{ GetSource() []byte }); has {
 		err = explainNewerKey(err, file.GetSource())
 	}
-	return response, err
+	return response, explainUnsupported(err)
 }
 
 // explainNewerKey explains that a member refuses a key of a topology that this program knows.
@@ -46,7 +46,8 @@ func explainNewerKey(err error, source []byte) error {
 func list[Request, Response proto.Message](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
 	ctx, cancel := sh.connect.Call(ctx)
 	defer cancel()
-	return client.ListAll(ctx, method, request)
+	response, err := client.ListAll(ctx, method, request)
+	return response, explainUnsupported(err)
 }
 
 // longCallTimeout is the default timeout of calls that need much computation.
@@ -56,10 +57,11 @@ const longCallTimeout = 5 * time.Minute
 func callLong[Request, Response any](ctx context.Context, sh *shell, method func(context.Context, Request, ...grpc.CallOption) (Response, error), request Request) (Response, error) {
 	ctx, cancel := sh.connect.Long(ctx, longCallTimeout)
 	defer cancel()
-	return method(ctx, request)
+	response, err := method(ctx, request)
+	return response, explainUnsupported(err)
 }
 
-// explainUnsupported explains the error of a member that is too old for a call.
+// explainUnsupported explains the error of a member that lacks a call, as during an upgrade.
 func explainUnsupported(err error) error {
 	if status.Code(err) == codes.Unimplemented {
 		return exit.Reworded(err, errors.New("the member that answered is too old to know this: upgrade it, or ask another with --member"), nil)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -123,8 +122,6 @@ func (d *debugArchive) memberFiles(ctx context.Context, link *connect.Link, m *v
 			unpackedBundle(folder+"goroutines.txt", process.GetGoroutines()),
 			bundleFile{Name: folder + "metrics.txt", Text: process.GetMetrics()},
 			bundleFile{Name: folder + "version.txt", Text: []byte(process.GetVersion() + "\n")})
-	case codes.Unimplemented:
-		files = append(files, bundleFile{Name: folder + "goroutines.txt", Err: errors.New("this member is too old to send it")})
 	default:
 		return []bundleFile{{Name: folder, Err: err}}
 	}

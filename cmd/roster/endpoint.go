@@ -28,7 +28,7 @@ warns that the balancer does not report. NAME is the name in that warning.`,
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewBackendServiceClient(link).ForgetRenderer, &v1.ForgetRendererRequest{RequestId: write.id(link), Name: args[0]})
-		return write.printResult(sh, explainUnsupported(err), response, "Status no longer names %s, unless it reports again.", args[0])
+		return write.printResult(sh, err, response, "Status no longer names %s, unless it reports again.", args[0])
 	})
 }
 

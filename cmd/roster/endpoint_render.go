@@ -203,7 +203,7 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 func (r *renderer) chosen() render.Renderer {
 	chosen := render.Renderer{
 		Format: r.format, Options: r.options, Path: r.keeper.Target.Path,
-		Stale: r.stale, Limit: r.sh.connect.Call, Compute: r.computeTraffic,
+		Stale: r.stale, Limit: r.sh.connect.Call,
 	}
 	if r.useNodeTLS {
 		chosen.NodeTLS = &r.nodeTLS

@@ -13,8 +13,6 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
-	"roster/internal/diagnosis/redact"
-	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -109,7 +107,7 @@ scripts may post events to a chat. To see that output, run "roster incident get"
 			request.AfterIndex = now.GetIndex()
 		}
 		err := client.Watch(ctx, "events", v1.NewEventServiceClient(link).WatchEvents, request, func(response *v1.WatchEventsResponse) error {
-			return sh.printEvents(slice.Map(response.GetEvents(), redact.ForChat)) // members up to 0.4.0 do not do that
+			return sh.printEvents(response.GetEvents())
 		})
 		if ctx.Err() != nil {
 			return watchResult(ctx.Err())

@@ -77,7 +77,7 @@ what Roster does about that.` + offlineHelp,
 			err = sh.explainIfNode(cmd.Context(), err, request.GetPool())
 		}
 		if err != nil {
-			return explainUnsupported(err)
+			return err
 		}
 		return sh.print(response, func(look view.Look) string {
 			return view.Explain(look, request.GetService(), request.GetNode(), response)

@@ -40,7 +40,7 @@ the oldest incident first. JSON and YAML have the newest first.`,
 		if complete := response.GetCompleteSinceTime(); complete.AsTime().After(request.GetStartTime().AsTime()) {
 			sh.printLine("Incidents before %s are not known.", word.Time(complete))
 		}
-		return show(sh, response, explainUnsupported(err), view.Incidents, response)
+		return show(sh, response, err, view.Incidents, response)
 	})
 }
 
@@ -62,6 +62,6 @@ ids.`,
 		}
 		request.Id = uint32(id)
 		response, err := call(ctx, sh, v1.NewIncidentServiceClient(link).GetIncident, request)
-		return show(sh, response, explainUnsupported(err), view.Incident, response)
+		return show(sh, response, err, view.Incident, response)
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"slices"
 	"time"
 
@@ -97,19 +96,12 @@ const acceptedWithin = 3 * time.Second
 // longestToken is the size limit of a token on the standard input, in bytes.
 const longestToken = 64 << 10
 
-// tokenField finds the token in the JSON or YAML of `roster token create`. Scripts for 0.1.0
-// pass that output on as it is, because that release printed the bare token in every format.
-var tokenField = regexp.MustCompile(`\btoken"?: *"?(roster-[\w-]+)`)
-
 // parseToken reads a join token. "-" means that it is on the standard input: all users of a
 // host can read the arguments of a program.
 func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token, error) {
 	if argument == "-" {
 		input := bufio.NewReader(io.LimitReader(sh.in, longestToken+1))
 		text, err := input.ReadString('\n')
-		if text == "{\n" {
-			text, err = input.ReadString('}')
-		}
 		if err != nil && !errors.Is(err, io.EOF) {
 			return identity.Token{}, fmt.Errorf("read the token: %w", err)
 		}
@@ -117,9 +109,6 @@ func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token
 			return identity.Token{}, fmt.Errorf("%w: the first line of the input is longer than 64 KiB\n  fix: give only the output of `roster token create %s`", identity.ErrToken, role)
 		}
 		argument = text
-	}
-	if field := tokenField.FindStringSubmatch(argument); field != nil {
-		argument = field[1]
 	}
 	return identity.ParseToken(argument, role)
 }

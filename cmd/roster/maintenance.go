@@ -36,7 +36,7 @@ func newMaintenanceStatus(sh *shell) *cobra.Command {
 		text := func(look view.Look, m *v1.Maintenance) string {
 			return view.Maintenance(look, withDownNodes(ctx, link, m), leftOn(ctx, link))
 		}
-		return show(sh, response, explainUnsupported(err), text, response.GetMaintenance())
+		return show(sh, response, err, text, response.GetMaintenance())
 	})
 }
 
@@ -72,7 +72,7 @@ stop it.`,
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		api := v1.NewMaintenanceServiceClient(link)
 		response, err := call(ctx, sh, api.AbortMaintenance, &v1.AbortMaintenanceRequest{RequestId: write.id(link), Reason: write.reason})
-		if err := write.printResult(sh, explainUnsupported(err), response, "The maintenance is aborted."); err != nil {
+		if err := write.printResult(sh, err, response, "The maintenance is aborted."); err != nil {
 			return err
 		}
 		if now, err := call(ctx, sh, api.GetMaintenance, &v1.GetMaintenanceRequest{}); err == nil && !maintenance.Active(now.GetMaintenance()) {

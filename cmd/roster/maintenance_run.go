@@ -142,7 +142,7 @@ func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceC
 	if err == nil && plan.GetSettings().GetQueue() != request.GetSettings().GetQueue() {
 		return nil, errors.New("the members do not know --queue, and nothing was changed; fix: upgrade them, or leave it out")
 	}
-	return plan, explainUnsupported(err)
+	return plan, err
 }
 
 // commandAfterDash refuses arguments before `--`, so that no flag of the command is taken for one of Roster.
@@ -248,7 +248,7 @@ func (sh *shell) awaitCallerGone(ctx context.Context, api v1.MaintenanceServiceC
 		response, err := call(ctx, sh, api.GetMaintenance, &v1.GetMaintenanceRequest{})
 		m := response.GetMaintenance()
 		if err != nil || !m.GetConnected() || first != nil && !proto.Equal(first.GetAskTime(), m.GetAskTime()) {
-			return m, explainUnsupported(err)
+			return m, err
 		}
 		if first == nil {
 			first = m

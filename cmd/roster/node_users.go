@@ -29,7 +29,7 @@ write to the mailboxes later, and corrupt them. You can safely boot the host aga
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		response, err := call(ctx, sh, v1.NewUserGroupServiceClient(link).ConfirmFenced, &v1.ConfirmFencedRequest{RequestId: write.id(link), Id: args[0]})
-		return write.printResult(sh, explainUnsupported(err), response, "%s counts as powered off. Other nodes get its users.", args[0])
+		return write.printResult(sh, err, response, "%s counts as powered off. Other nodes get its users.", args[0])
 	})
 }
 
@@ -39,7 +39,7 @@ func explainUser(sh *shell, stale bool) action {
 		name := loginName(args[1])
 		response, err := call(ctx, sh, v1.NewUserGroupServiceClient(link).ExplainUser, &v1.ExplainUserRequest{User: name, Stale: stale})
 		if err != nil {
-			return explainUnsupported(err)
+			return err
 		}
 		return sh.print(response, func(look view.Look) string { return view.UserPlaces(look, name, response.GetPlaces()) })
 	}

@@ -174,7 +174,7 @@ func queryOrSimulate[Response any](sh *shell, cmd *cobra.Command, input *offline
 	}
 	defer link.Close()
 	defer sh.sayIfStale(cmd, link)
-	name, source, err := sh.readSourceFor(cmd.Context(), link, input.file)
+	name, source, err := sh.readSource(input.file)
 	if err != nil {
 		return response, err
 	}

@@ -83,11 +83,11 @@ progress, run the same command again.`,
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		if cancel {
 			response, err := call(ctx, sh, v1.NewQueueServiceClient(link).CancelQueueMove, &v1.CancelQueueMoveRequest{RequestId: write.id(link), Id: args[0]})
-			return write.printResult(sh, explainUnsupported(err), response, "The move is cancelled. The messages that are left stay on %s.", args[0])
+			return write.printResult(sh, err, response, "The move is cancelled. The messages that are left stay on %s.", args[0])
 		}
 		request.RequestId, request.Id = write.id(link), args[0]
 		if _, err := call(ctx, sh, v1.NewQueueServiceClient(link).MoveQueue, request); err != nil {
-			return write.outcome(explainUnsupported(err))
+			return write.outcome(err)
 		}
 		node, err := waitOnScreen(ctx, sh, queueMoveTimeout, args[0]+": ", func(ctx context.Context, progress follow.Progress) (*v1.Node, error) {
 			return follow.QueueMoved(ctx, args[0], func(ctx context.Context) (*v1.Node, *v1.Status, error) {

@@ -34,7 +34,7 @@ func newRolloutStatus(sh *shell) *cobra.Command {
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewRolloutServiceClient(link).GetRollout, request)
-		return show(sh, response, explainUnsupported(err), view.Rollout, response.GetRollout())
+		return show(sh, response, err, view.Rollout, response.GetRollout())
 	})
 }
 
@@ -54,7 +54,7 @@ keeps running, but gets no clients. Roster stops it only when the pause ends.`,
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := call(ctx, sh, v1.NewRolloutServiceClient(link).PauseRollout,
 			&v1.PauseRolloutRequest{RequestId: write.id(link), Reason: write.reason})
-		return write.printResult(sh, explainUnsupported(err), response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
+		return write.printResult(sh, err, response, "The rollout is paused. Roster finishes the moves that it has begun, and starts no others. It still repairs.\nTo continue, run `roster rollout resume`. To go back to the topology before, run `roster rollout abort`.")
 	})
 }
 
@@ -70,7 +70,7 @@ func newRolloutResume(sh *shell) *cobra.Command {
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, _ []string) error {
 		rollout := v1.NewRolloutServiceClient(link)
 		response, err := call(ctx, sh, rollout.ResumeRollout, &v1.ResumeRolloutRequest{RequestId: write.id(link), Reason: write.reason})
-		if err := write.printResult(sh, explainUnsupported(err), response, "The rollout continues."); err != nil || !write.wait {
+		if err := write.printResult(sh, err, response, "The rollout continues."); err != nil || !write.wait {
 			return err
 		}
 		now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
@@ -100,7 +100,7 @@ To cancel a drain, run "roster node undrain" instead.`,
 		if !write.yes {
 			now, err := call(ctx, sh, rollout.GetRollout, &v1.GetRolloutRequest{})
 			if err != nil {
-				return explainUnsupported(err)
+				return err
 			}
 			if err := sh.printPreview(func(look view.Look) string { return view.Rollout(look, now.GetRollout()) }); err != nil {
 				return err
@@ -110,7 +110,7 @@ To cancel a drain, run "roster node undrain" instead.`,
 			}
 		}
 		response, err := call(ctx, sh, rollout.AbortRollout, &v1.AbortRolloutRequest{RequestId: write.id(link), Reason: write.reason})
-		if err := write.printResult(sh, explainUnsupported(err), response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !write.wait {
+		if err := write.printResult(sh, err, response, "Roster goes back to the topology before, which is now revision %d.", response.GetRevision()); err != nil || !write.wait {
 			return err
 		}
 		return sh.follow(ctx, link, response.GetRevision())

@@ -51,6 +51,7 @@ func TestVerbs(t *testing.T) {
 			"answer":  answer,
 			"refuse":  refuse,
 			"hang":    hang,
+			"members": members,
 			"calls":   calls,
 			"arrived": arrived,
 			"sameid":  sameID,
@@ -59,6 +60,9 @@ func TestVerbs(t *testing.T) {
 		},
 	})
 }
+
+// members makes each later answer name its arguments as the addresses of all members.
+func members(ts *testscript.TestScript, _ bool, args []string) { member(ts).NameMembers(args...) }
 
 type memberKey struct{}
 

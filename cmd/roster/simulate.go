@@ -83,7 +83,7 @@ query_range as JSON:
 		}
 		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
 		if err != nil {
-			return explainUnsupported(err)
+			return err
 		}
 		return sh.print(response, func(look view.Look) string { return view.Simulate(look, response, wide) })
 	}

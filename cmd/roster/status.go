@@ -195,7 +195,7 @@ func (sh *shell) showPast(ctx context.Context, link *connect.Link, at string, st
 	}
 	past, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetPastStatus, &v1.GetPastStatusRequest{Time: asked, Stale: stale})
 	if err != nil {
-		return explainUnsupported(err)
+		return err
 	}
 	if asked.AsTime().Before(past.GetOldestTime().AsTime()) {
 		sh.printProse("Nothing is known of the time before %s. This is the status of then.", word.Time(past.GetOldestTime()))

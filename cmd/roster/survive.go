@@ -68,7 +68,7 @@ Roster finds one.` + offlineHelp,
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		response, err := queryOrSimulate(sh, cmd, &input, live, simulated)
-		err = show(sh, response, explainUnsupported(err), view.Survive, response)
+		err = show(sh, response, err, view.Survive, response)
 		return exitIfChanged(err, detailed && len(response.GetUnkept()) > 0)
 	}
 	return cmd

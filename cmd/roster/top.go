@@ -118,5 +118,5 @@ func (sh *shell) chartLoad(ctx context.Context, link *connect.Link, chart view.C
 
 func (sh *shell) load(ctx context.Context, link *connect.Link, request *v1.ListLoadRequest) (*v1.Load, error) {
 	response, err := list(ctx, sh, v1.NewLoadServiceClient(link).ListLoad, request)
-	return response.GetLoad(), explainUnsupported(err)
+	return response.GetLoad(), err
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -10,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 
-	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/fsm/topology"
 	"roster/proto/reasons"
@@ -97,24 +95,4 @@ func revision(text string) (uint64, error) {
 		return 0, exit.Usagef("%q is not the number of a revision\n  `roster topology history` lists them", text)
 	}
 	return number, nil
-}
-
-// drainIdleSchema is the first schema with drain_idle.
-const drainIdleSchema = 2
-
-// readSourceFor reads a topology file that goes to a cluster. Presets of 0.1.0 had no
-// drain_idle, so a cluster that cannot store it gets a preset without it.
-func (sh *shell) readSourceFor(ctx context.Context, link *connect.Link, path string) (name string, source []byte, err error) {
-	name, source, err = sh.readSource(path)
-	older, found := topology.WithoutPresetIdle(source)
-	if err != nil || !found {
-		return name, source, err
-	}
-	// Members of 0.1.0 report no schema.
-	answer, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{})
-	if err != nil || answer.GetStatus().GetSchema() >= drainIdleSchema {
-		return name, source, err
-	}
-	say(sh.noteStream(), "Warning: the preset's drain_idle is left out, because it needs schema %d.", drainIdleSchema)
-	return name, older, nil
 }

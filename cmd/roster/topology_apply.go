@@ -48,7 +48,7 @@ The command also fails if the cluster would not survive a failure that is listed
 		if path == "" {
 			return exit.Usagef("the file is missing: name it with -f")
 		}
-		name, source, err := sh.readSourceFor(ctx, link, path)
+		name, source, err := sh.readSource(path)
 		if err != nil {
 			return err
 		}

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/nodelist"
@@ -128,12 +126,7 @@ func compareLive(sh *shell, cmd *cobra.Command, request *v1.CompareModelsRequest
 	defer sh.sayIfStale(cmd, link)
 	progress := screen.StartProgress(sh.err, "waiting for a member to compare the models")
 	defer progress.Close()
-	response, err := callLong(cmd.Context(), sh, v1.NewModelServiceClient(link).CompareModels, request)
-	if status.Code(err) == codes.Unimplemented {
-		return nil, exit.Reworded(err, errors.New("the member that answered is too old to compare models\n"+
-			"  fix: upgrade it, or run `roster node list -o json >nodes.json` and `roster topology get >now.yaml`, and add `--nodes nodes.json --from now.yaml`"), nil)
-	}
-	return response, err
+	return callLong(cmd.Context(), sh, v1.NewModelServiceClient(link).CompareModels, request)
 }
 
 // compareOffline compares the models for the nodes of --nodes, which serve the topology of --from.

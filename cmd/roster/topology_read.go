@@ -75,7 +75,7 @@ them, the command compares it with the current topology.`,
 				return err
 			}
 		}
-		if request.FileName, request.Source, err = sh.readSourceFor(ctx, link, path); err != nil {
+		if request.FileName, request.Source, err = sh.readSource(path); err != nil {
 			return err
 		}
 		response, err := call(ctx, sh, v1.NewTopologyServiceClient(link).DiffTopology, request)

@@ -44,7 +44,7 @@ restored.`,
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewUserServiceClient(link).ListUsers, request)
-		return show(sh, response, explainUnsupported(err), view.Users, response.GetUsers())
+		return show(sh, response, err, view.Users, response.GetUsers())
 	})
 }
 

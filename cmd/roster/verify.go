@@ -130,7 +130,6 @@ func (v *verifier) once(ctx context.Context, link *connect.Link, _ []string) err
 		if v.sh.format == view.AsTable && !terminal.Is(v.sh.out) {
 			fmt.Fprintln(v.sh.out, "UNKNOWN · mail was not tested") // monitoring systems show only the output
 		}
-		err = explainUnsupported(err)
 		return cmp.Or(v.sh.printData(&v1.VerifyRound{Failure: exit.Sentence(err)}), err)
 	}
 	if err := v.sh.printPlain(round, func(look view.Look) string { return view.Round(look, round) }); err != nil {

@@ -18,7 +18,7 @@ func newVerifyList(sh *shell) *cobra.Command {
 	}
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
 		response, err := list(ctx, sh, v1.NewVerifyServiceClient(link).ListVerifiers, request)
-		return show(sh, response, explainUnsupported(err), view.Verifiers, response.GetVerifiers())
+		return show(sh, response, err, view.Verifiers, response.GetVerifiers())
 	})
 }
 
@@ -38,6 +38,6 @@ the topology can wait for its next test.
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		request := &v1.ForgetVerifierRequest{RequestId: write.id(link), Name: args[0]}
 		response, err := call(ctx, sh, v1.NewVerifyServiceClient(link).ForgetVerifier, request)
-		return write.printResult(sh, explainUnsupported(err), response, "Nothing waits for %s, unless it reports again.", args[0])
+		return write.printResult(sh, err, response, "Nothing waits for %s, unless it reports again.", args[0])
 	})
 }

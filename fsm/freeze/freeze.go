@@ -25,13 +25,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Forbidden returns why a move on a node is forbidden now, or nil. Plans and approvals
-// cannot override the result.
-func Forbidden(freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
-	return ForbiddenUnder(schema.Second, freezes, n, m, now)
-}
-
-// ForbiddenUnder is like Forbidden, with the rules of a schema. The state machine calls it for every move.
+// ForbiddenUnder returns why a move on a node is forbidden now by the rules of a schema, or nil. Plans and
+// approvals cannot override the result. The state machine calls it for every move.
 func ForbiddenUnder(rules schema.Number, freezes []*v1.Freeze, n *v1.Node, m *v1.Move, now time.Time) *v1.Reason {
 	if f := Covering(freezes, n, m, now); f != nil {
 		return Reason(f)

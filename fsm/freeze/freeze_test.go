@@ -54,7 +54,7 @@ func TestAFreezeMeansTheSameInEveryScope(t *testing.T) {
 		for _, cause := range []v1.Cause{v1.Cause_CAUSE_REBALANCE, v1.Cause_CAUSE_REPAIR} {
 			for service, action := range map[string]v1.Action{"imap": v1.Action_ACTION_DRAIN, "jmap": v1.Action_ACTION_START} {
 				m := &v1.Move{Node: "eu-1", Service: service, Action: action, Cause: cause}
-				if got := Forbidden([]*v1.Freeze{f}, node, m, now) != nil; got != slices.Contains(services, service) {
+				if got := ForbiddenUnder(0, []*v1.Freeze{f}, node, m, now) != nil; got != slices.Contains(services, service) {
 					t.Errorf("%s forbids %s %s as %s: %t", scope, action, service, cause, got)
 				}
 			}

@@ -69,7 +69,7 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	if o.RebalanceSessions {
 		comment("They also end on a node that has far more than its share.")
 	}
-	// Released members find the list by the exact words of the comment that MarkGenerated writes.
+	// Users' files have the comment of MarkGenerated, and members find the list by its exact words.
 	// So those words stay, and this explains them.
 	comment(`To set more for a service, edit the list "services" below. If you add a second
 list "services" instead, Roster ignores this one, and so its drain_idle.
@@ -84,19 +84,6 @@ func (o PresetOptions) services() string {
 		keys += ", rebalance_sessions: true"
 	}
 	return strictyaml.MarkGenerated("services:\n  - {name: imap, "+keys+"}\n", "services")
-}
-
-// WithoutPresetIdle returns a file without the drain_idle that PresetSource wrote, for a cluster
-// with schema 1. found is false if the file lacks these lines, or is not valid without them.
-func WithoutPresetIdle(source []byte) (without []byte, found bool) {
-	lines := PresetOptions{}.services()
-	before, after, found := strings.Cut(string(source), lines)
-	if !found {
-		return nil, false
-	}
-	without = []byte(before + strings.Repeat("\n", strings.Count(lines, "\n")) + after)
-	_, err := Parse("topology", without)
-	return without, err == nil
 }
 
 func writeRegions(comment func(string, ...any), t *v1.Topology, nodes []*v1.Node, assumed bool) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"roster/fsm/freeze"
-	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	storev1 "roster/proto/roster/store/v1"
@@ -26,8 +25,6 @@ type Cluster struct {
 	Freezes  []*v1.Freeze
 	// Former has the places that nodes have left.
 	Former []*storev1.FormerPlace
-	// Schema is that of the cluster. Members of two releases must compute the same zone.
-	Schema schema.Number
 	// Leaves reports whether planned work drains a service on a node later. It may be nil.
 	Leaves func(node, service string) bool
 }
@@ -42,11 +39,7 @@ type Rule struct {
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	peers := health.Count(c.Nodes)
-	if !c.Schema.Since(schema.Fifth) {
-		peers = peers.AsReleased()
-	}
-	return &Rule{c, peers, sharesOf(c)}
+	return &Rule{c, health.Count(c.Nodes), sharesOf(c)}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
@@ -68,7 +61,7 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 		return inDoubt && !node.Closed(n, service)
 	case v1.Verdict_VERDICT_GONE:
 		// Until its first report, nothing is known that was not known while it was silent.
-		return r.Schema.Since(schema.Fifth) && health.JustReturned(n, service) && !r.Peers.AnyReady(n, service)
+		return health.JustReturned(n, service) && !r.Peers.AnyReady(n, service)
 	}
 	return false
 }
@@ -78,16 +71,13 @@ func (r *Rule) nothingBetter(n *v1.Node, service string) bool {
 	if !r.Peers.AnyListens(n, service) {
 		return true
 	}
-	return r.Schema.Since(schema.Fifth) && !r.Peers.AnyReady(n, service) && health.SilentPeer(n, service)
+	return !r.Peers.AnyReady(n, service) && health.SilentPeer(n, service)
 }
 
 // yieldsToSilent reports whether a sick service leaves its clients to a silent peer, which may still work.
 // Its gate stays open, for a balancer whose own check finds that peer dead.
 func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
-	if !r.Schema.Since(schema.Fifth) || r.Peers.AnyReady(n, service) {
-		return false
-	}
-	if r.keepsClients(n, service) {
+	if r.Peers.AnyReady(n, service) || r.keepsClients(n, service) {
 		return false
 	}
 	return r.Peers.SickBeforeSilence(n, service, r.Topology.GetPolicy().GetDownAfter().AsDuration())
@@ -114,11 +104,11 @@ func (r *Rule) doubtsSilence(n *v1.Node) bool {
 	if r.SafeMode == nil || r.SafeMode.GetSilentNodeCount() < r.SafeMode.GetFailingNodeCount() {
 		return false
 	}
-	if (r.SafeMode.GetCausedByChecks() || r.SafeMode.GetSlow()) && r.Schema.Since(schema.Fifth) {
+	if r.SafeMode.GetCausedByChecks() || r.SafeMode.GetSlow() {
 		return false
 	}
 	downBefore := n.GetStateChangeTime().AsTime().Before(r.SafeMode.GetStartTime().AsTime())
-	return !downBefore || !r.Schema.Since(schema.Fourth)
+	return !downBefore
 }
 
 // Refused returns the services whose new clients the agent of a node must turn away.

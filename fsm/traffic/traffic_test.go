@@ -12,7 +12,6 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/floor"
-	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
@@ -146,36 +145,19 @@ func TestASilentNodeGoesBeforeOneThatWasSickEarlier(t *testing.T) {
 	}
 }
 
-// Members of two releases must compute the same zone.
-func TestSchema4KeepsItsAnswers(t *testing.T) {
-	slow := &v1.SafeMode{SilentNodeCount: 3, Slow: true}
-	for _, c := range []struct {
-		words string
-		mode  *v1.SafeMode
-		want  bool
-	}{{"sick ready down", nil, true}, {"down sick", nil, false}, {"down ready", slow, true}} {
-		nodes := nodesOf(c.words)
-		if got := New(Cluster{Nodes: nodes, SafeMode: c.mode, Schema: schema.Fourth}).GetsClients(nodes[0], "imap"); got != c.want {
-			t.Errorf("%s: the first node gets clients: %t", c.words, got)
-		}
-	}
-}
-
 func TestSafeModeGivesNoClientsBackToANodeThatWasDownBefore(t *testing.T) {
 	mode := &v1.SafeMode{SilentNodeCount: 3, StartTime: timestamppb.New(began)}
 	for _, c := range []struct {
 		wentDown time.Duration
-		schema   schema.Number
 		want     bool
 	}{
-		{-time.Minute, schema.Fourth, false},
-		{0, schema.Fourth, true},
-		{time.Minute, schema.Fourth, true},
-		{-time.Minute, schema.Third, true},
+		{-time.Minute, false},
+		{0, true},
+		{time.Minute, true},
 	} {
 		nodes := nodesOf("down ready")
 		nodes[0].StateChangeTime = timestamppb.New(began.Add(c.wentDown))
-		if got := New(Cluster{Nodes: nodes, SafeMode: mode, Schema: c.schema}).GetsClients(nodes[0], "imap"); got != c.want {
+		if got := New(Cluster{Nodes: nodes, SafeMode: mode}).GetsClients(nodes[0], "imap"); got != c.want {
 			t.Errorf("%+v: it gets clients: %v", c, got)
 		}
 	}

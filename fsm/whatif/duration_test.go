@@ -9,7 +9,6 @@ import (
 
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
-	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -48,23 +47,6 @@ func TestAPlanSaysHowLongItTakesAtMost(t *testing.T) {
 		plan, err := fourServeIMAP(t).Plan(topologyFrom(t, text))
 		if got := plan.GetMaxDuration(); err != nil || got.AsDuration() != want || want == 0 && got != nil {
 			t.Errorf("%s: %v, want %v; error %v", text, got.AsDuration(), want, err)
-		}
-	}
-}
-
-func TestAPlanNamesTheAgentsThatDoNotKnowDrainIdle(t *testing.T) {
-	c := fourServeIMAP(t)
-	top := topologyFrom(t, "pools: [{name: imap, services: [imap], count: 1}]\nservices: [{name: imap, drain_idle: 30s}]")
-	old := c.Nodes[slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return len(n.GetAssignments()) > 0 })]
-	for _, n := range c.Nodes {
-		if n != old {
-			n.AgentCapability = 3
-		}
-	}
-	for index, want := range [][]string{nil, {"DRAIN_IDLE_UNKNOWN nodes=" + old.GetId() + " service=imap"}} {
-		c.PlanningIndex = uint64(index) // 0: the nodes are invented
-		if plan, err := c.Plan(top); err != nil || !slices.Equal(reasons.Keys(plan.GetNotices()), want) {
-			t.Errorf("notices %v, want %v; error %v", plan.GetNotices(), want, err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // notices returns what an operator should know about a plan but need not consent
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
-	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective), c.oldAgents(effective),
+	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective),
 		c.senders(effective, target), c.doubtfulSlots(target), c.unknownStores(effective), c.placesWithoutNodes(effective))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
@@ -81,29 +81,6 @@ func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (not
 			return slots[n.GetId()][node.Outbound] == "" && node.Claim(n, node.Outbound) != nil && node.Sender(n).GetRelayHost() == ""
 		}) {
 			notices = append(notices, reasons.New(reasons.SendingMayMove))
-		}
-	}
-	return notices
-}
-
-// oldAgents returns notices about nodes that serve a service with drain_idle or rebalance_sessions, and
-// whose agents are too old for it.
-func (c *Cluster) oldAgents(effective *v1.Topology) (notices []*v1.Reason) {
-	if c.PlanningIndex == 0 {
-		return nil // invented nodes have no agents
-	}
-	add := func(code, service string, knows func(*v1.Node) bool) {
-		old := slice.Filter(c.Nodes, func(n *v1.Node) bool { return !knows(n) && node.Assignment(n, service) != nil })
-		if ids := slices.Sorted(slices.Values(slice.Map(old, (*v1.Node).GetId))); len(ids) > 0 {
-			notices = append(notices, reasons.New(code, "service", service, "nodes", reasons.List(ids)))
-		}
-	}
-	for _, s := range effective.GetServices() {
-		if s.GetDrainIdle() != nil {
-			add(reasons.DrainIdleUnknown, s.GetName(), health.KnowsDrainIdle)
-		}
-		if s.GetRebalanceSessions() {
-			add(reasons.SessionOrdersUnknown, s.GetName(), health.KnowsSessionOrders)
 		}
 	}
 	return notices

@@ -79,22 +79,3 @@ func TestAPoolInAZoneThatSeveralRegionsHaveIsNoticed(t *testing.T) {
 		}
 	}
 }
-
-func TestAPlanNamesTheAgentsThatAreTooOldToEndSessions(t *testing.T) {
-	const file = "name: x\npools: [{name: x, services: [imap], all: true}]\n"
-	c := offline(t, file, []byte("[{id: new}, {id: old}]"))
-	c.PlanningIndex = 1
-	for _, n := range c.Nodes {
-		n.AgentCapability = map[string]uint32{"new": 5, "old": 4}[n.GetId()]
-	}
-	for key, want := range map[string]string{"true": reasons.SessionOrdersUnknown + " nodes=old service=imap", "false": ""} {
-		top, err := topology.Parse("t", []byte(file+"services: [{name: imap, drain_idle: 30s, rebalance_sessions: "+key+"}]"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		plan, err := c.Plan(top)
-		if got := strings.Join(reasons.Keys(plan.GetNotices()), "\n"); err != nil || got != want {
-			t.Errorf("with %s: %s, %v", key, got, err)
-		}
-	}
-}

@@ -9,7 +9,6 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/poolsize"
-	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -28,7 +27,7 @@ func (c *Cluster) SizesUnder(effective *v1.Topology) []*v1.PoolSize {
 func (c *Cluster) sizesForOrder(effective *v1.Topology) []*v1.PoolSize {
 	nodes := func() []*v1.Node { return c.Nodes }
 	return poolsize.ForOrder(c.Sizes, c.Topology, effective, c.Restraints.Open, nodes, func(n *v1.Node, p *v1.Pool) bool {
-		return schema.Number(c.Schema).Since(schema.Third) && node.SlotGone(n, p.GetServices(), c.Topology.GetPolicy(), c.Now)
+		return node.SlotGone(n, p.GetServices(), c.Topology.GetPolicy(), c.Now)
 	})
 }
 

@@ -5,7 +5,6 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/rollout"
-	"roster/fsm/schema"
 	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -25,7 +24,6 @@ func (c *Cluster) Traffic(leaves func(node, service string) bool) *Traffic {
 func (c *Cluster) forTraffic(leaves func(node, service string) bool) traffic.Cluster {
 	return traffic.Cluster{
 		Nodes: c.Nodes, Topology: c.Topology, SafeMode: c.Restraints.SafeMode, Freezes: c.Restraints.Freezes, Former: c.Former, Leaves: leaves,
-		Schema: schema.Number(c.Schema),
 	}
 }
 

@@ -59,7 +59,7 @@ type Cluster struct {
 	Revision uint64
 	// RolledBack is true if that revision repeats an older one.
 	RolledBack bool
-	// Schema is that of the cluster. 0 stands for the newest.
+	// Schema is that of the cluster, so that no plan has a move that Apply refuses. 0 stands for the newest.
 	Schema uint32
 	// Kept returns an older topology with every default filled in, or nil if that
 	// revision was not kept. Kept itself may be nil.

@@ -104,7 +104,7 @@ func (s script) answer(t *testing.T, conn net.Conn, hasTags bool) {
 }
 
 func verdictOfProbe(ctx context.Context, e *v1.Endpoint) verdict {
-	switch err := probe.Check(ctx, e); {
+	switch err := new(probe.Prober).Check(ctx, e); {
 	case err == nil:
 		return works
 	case errors.Is(err, probe.ErrUnknown):

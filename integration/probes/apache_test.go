@@ -51,7 +51,7 @@ func startApache(t *testing.T) server {
 	must(t, os.Mkdir(filepath.Join(s.dir, "www"), 0o755))
 	run(t, s.dir, "apache2", "-D", "FOREGROUND", "-f", filepath.Join(s.dir, "apache.conf"))
 	await.Within(t, time.Minute, 20*time.Millisecond, "Apache answers", func() error {
-		return probe.Check(t.Context(), s.endpoint("webdav", "PLAIN", v1.Tls_TLS_NONE))
+		return new(probe.Prober).Check(t.Context(), s.endpoint("webdav", "PLAIN", v1.Tls_TLS_NONE))
 	})
 	return s
 }

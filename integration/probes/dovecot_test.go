@@ -125,7 +125,7 @@ func startDovecot(t *testing.T) server {
 	must(t, os.Chmod(filepath.Join(d.dir, "mail"), 0o777))
 	run(t, d.dir, "dovecot", "-F", "-c", filepath.Join(d.dir, "dovecot.conf"))
 	await.Within(t, time.Minute, 20*time.Millisecond, "Dovecot answers", func() error {
-		return probe.Check(t.Context(), d.endpoint("imap", "IMAP", v1.Tls_TLS_NONE))
+		return new(probe.Prober).Check(t.Context(), d.endpoint("imap", "IMAP", v1.Tls_TLS_NONE))
 	})
 	return d
 }
@@ -188,7 +188,7 @@ func TestProbesUnderstandDovecot(t *testing.T) {
 	const none, starttls, implicit = v1.Tls_TLS_NONE, v1.Tls_TLS_STARTTLS, v1.Tls_TLS_IMPLICIT
 	t.Run("it closes a connection that lacks its header", func(t *testing.T) {
 		t.Parallel()
-		if err := probe.Check(t.Context(), d.endpoint("imap", "PROXIED", none)); err == nil || errors.Is(err, probe.ErrTimeout) {
+		if err := new(probe.Prober).Check(t.Context(), d.endpoint("imap", "PROXIED", none)); err == nil || errors.Is(err, probe.ErrTimeout) {
 			t.Errorf("check: %v", err)
 		}
 	})
@@ -217,7 +217,7 @@ func TestProbesUnderstandDovecot(t *testing.T) {
 			t.Parallel()
 			endpoint := d.endpoint(c.service, c.port, c.configured)
 			endpoint.ProxyProtocol = c.proxy
-			err := probe.Check(t.Context(), endpoint)
+			err := new(probe.Prober).Check(t.Context(), endpoint)
 			wrong := new(probe.TLSError)
 			if c.right == 0 && err != nil || c.right != 0 && (!errors.As(err, &wrong) || wrong.Right != c.right) {
 				t.Errorf("check: %v", err)
@@ -226,7 +226,7 @@ func TestProbesUnderstandDovecot(t *testing.T) {
 	}
 	t.Run("without the header that the port expects", func(t *testing.T) {
 		t.Parallel()
-		if err := probe.Check(t.Context(), d.endpoint("imap", "PROXIED", none)); err == nil || !strings.Contains(err.Error(), "proxy_protocol") {
+		if err := new(probe.Prober).Check(t.Context(), d.endpoint("imap", "PROXIED", none)); err == nil || !strings.Contains(err.Error(), "proxy_protocol") {
 			t.Errorf("check: %v", err)
 		}
 	})

@@ -58,11 +58,11 @@ func TestProbesUnderstandPostfix(t *testing.T) {
 		t.Run(server.name, func(t *testing.T) {
 			port := startPostfix(t, server.name, server.config)
 			await.Within(t, time.Minute, 50*time.Millisecond, "Postfix answers", func() error {
-				return probe.Check(t.Context(), &v1.Endpoint{Service: "smtp-inbound", Host: loopback.Host, Port: uint32(port), Tls: server.speaks, ProxyProtocol: server.proxy[0]})
+				return new(probe.Prober).Check(t.Context(), &v1.Endpoint{Service: "smtp-inbound", Host: loopback.Host, Port: uint32(port), Tls: server.speaks, ProxyProtocol: server.proxy[0]})
 			})
 			for _, proxy := range server.proxy {
 				for _, configured := range []v1.Tls{none, starttls, implicit} {
-					err := probe.Check(t.Context(), &v1.Endpoint{Service: "smtp-inbound", Host: loopback.Host, Port: uint32(port), Tls: configured, ProxyProtocol: proxy})
+					err := new(probe.Prober).Check(t.Context(), &v1.Endpoint{Service: "smtp-inbound", Host: loopback.Host, Port: uint32(port), Tls: configured, ProxyProtocol: proxy})
 					wrong := new(probe.TLSError)
 					// A port with STARTTLS also accepts clients without TLS.
 					if right := configured == server.speaks || configured == none && server.speaks == starttls; right && err != nil ||

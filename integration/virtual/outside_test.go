@@ -2,6 +2,7 @@ package virtual
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -99,7 +100,7 @@ func (w *world) startVerifier() {
 	w.locked(func() { w.stopVerifier = stop })
 	api := w.client(w.outside)
 	watch := &verify.Watch{Name: verifierName, Interval: verifierInterval, Round: w.verifyRound}
-	w.running.Go(func() { watch.Run(ctx, api) })
+	w.running.Go(func() { watch.RunFor(ctx, api, math.MaxInt64) })
 }
 
 // pauseVerifier stops the verifier for the time of a step. The operator may forget it halfway.

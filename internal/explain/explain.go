@@ -1,5 +1,5 @@
 // Package explain reads reasons and problems for the people who must act on them. Members use it for their
-// answers, and the command line for those of older members. Each file answers one question:
+// answers, and the command line for its screens. Each file answers one question:
 //
 //   - subject.go: which nodes and services is a reason about?
 //   - harm.go: which effect on users is the worst, and how does a status begin?

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -50,16 +49,6 @@ var keepUsers = []string{
 var turns = []string{
 	reasons.MoveHeld, reasons.StartsWaitForNode, reasons.ChangesWaitForNode, reasons.StartsPending, reasons.DrainsPending,
 	reasons.PoolMovesFewNodes, reasons.ServiceDrained, reasons.UsersMove, reasons.VerifyAwaited, reasons.NodeDraining,
-}
-
-// Problems returns the problems of a status. Members of 0.3.0 and before send only sentences.
-func Problems(s *v1.Status) []*v1.Problem {
-	if len(s.GetProblems()) > 0 {
-		return s.GetProblems()
-	}
-	all := slice.Map(s.GetSentences(), func(r *v1.Reason) *v1.Problem { return &v1.Problem{Cause: r, Subject: Subject(r)} })
-	MarkWaits(all, s.GetRollout())
-	return all
 }
 
 // MarkWaits fills in the field wait of each problem.

@@ -23,7 +23,8 @@ func TestEachWaitSaysWhatEndsIt(t *testing.T) {
 		{reasons.New(reasons.ServiceCheckFails), ByRepair, true},
 		{reasons.New(reasons.ServiceCheckFails, "replaceable", "true"), ByTime, false},
 	} {
-		all := Problems(&v1.Status{Sentences: []*v1.Reason{c.cause, reasons.New(reasons.DrainsPending)}})
+		all := []*v1.Problem{{Cause: c.cause, Subject: Subject(c.cause)}, {Cause: reasons.New(reasons.DrainsPending)}}
+		MarkWaits(all, nil)
 		if w := all[0].GetWait(); w.GetEndedBy() != c.by || w.GetBlocks() != c.holds {
 			t.Errorf("%s has the wait %v", reasons.Key(c.cause), w)
 		}

@@ -17,9 +17,6 @@ import (
 // clients, so that a wrong check or an overload never closes every node. A peer that is gone says nothing
 // about a check.
 func (p Peers) halfReady(t tally) bool {
-	if p.goneCount {
-		return t.ready > 0 && t.ready >= t.lost
-	}
 	return t.ready > 0 && t.ready >= t.lostSick
 }
 
@@ -96,7 +93,7 @@ func FailsSince(a *v1.Assignment) *timestamppb.Timestamp {
 // Confirmed reports whether the failure of a sick service is known to be its own, so that its sessions
 // may end and its users may move. After a failed check, a peer must have passed a check that began
 // later. Otherwise the whole store may be down, and the peers have yet to notice it. Peers without a
-// check, or with an older agent, cannot show that.
+// check cannot show that.
 func (p Peers) Confirmed(n *v1.Node, service string) bool {
 	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
 	r := node.Report(n, service)

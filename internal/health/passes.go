@@ -78,7 +78,7 @@ func passedHere(r *v1.ServiceReport, check string) bool {
 	if s := Reported(r, check); s != nil {
 		return s.GetPassed()
 	}
-	return check == Works && r.GetCheckFailed() && !hasParts(r) // released agents set it only for a check that has passed before
+	return check == Works && r.GetCheckFailed() && !hasParts(r) // without signals, the flag is only for a check that has passed before
 }
 
 // hasPassed reports whether the check of an entry has passed on a node of a group.
@@ -111,7 +111,7 @@ func (p Passes) cannotCompare(n *v1.Node, service, part string) bool {
 // so all later questions need only the node's own record. passes is rarely called.
 func Complete(r *v1.ServiceReport, n *v1.Node, passes func() Passes) {
 	g := GroupOf(n, r.GetService())
-	if s := checkOfReleasedAgent(r); s != nil && passes().hasPassed(g, s) {
+	if s := checkWithoutSignal(r); s != nil && passes().hasPassed(g, s) {
 		r.Signals = append(r.Signals, s)
 	}
 	for _, s := range r.GetSignals() {
@@ -127,15 +127,16 @@ func Complete(r *v1.ServiceReport, n *v1.Node, passes func() Passes) {
 	}
 }
 
-// checkOfReleasedAgent returns an entry for a check that has never passed, if the agent sends none.
-func checkOfReleasedAgent(r *v1.ServiceReport) *v1.Signal {
+// checkWithoutSignal returns an entry for a check that has never passed, if the report has none. An agent
+// leaves its signals out of a heartbeat that would be too large.
+func checkWithoutSignal(r *v1.ServiceReport) *v1.Signal {
 	if slices.ContainsFunc(r.GetSignals(), node.OfWorks) || !NeverPassed(r) {
 		return nil
 	}
 	return &v1.Signal{Name: Works, Value: False, Detail: healthNotice(r).GetText()}
 }
 
-// completeFlags makes the released fields of a report agree with its signals.
+// completeFlags makes the flags of a report agree with its signals.
 func completeFlags(r *v1.ServiceReport) {
 	uncompared := slices.IndexFunc(r.GetSignals(), (*v1.Signal).GetUncompared)
 	if uncompared >= 0 && !worstOfWorks(r).counts() {

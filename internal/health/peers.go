@@ -13,18 +13,14 @@ import (
 // Peers counts the health of all groups in one state of a cluster. It never changes.
 type Peers struct {
 	groups map[Group]*tally
-	// goneCount means that services which are gone count against the half; see AsReleased.
-	goneCount bool
 }
 
 // tally counts the peers of one group.
 type tally struct {
 	// ready counts the nodes that count for floors, and sick those that listen and are not ready.
 	ready, sick int
-	// lost counts the nodes that were ready and are not now. A start that never worked is not
+	// lostSick counts those of the sick ones that were ready. A start that never worked is not
 	// among them, and neither is a restart that Roster has ordered.
-	lost int
-	// lostSick counts those of them that still listen.
 	lostSick int
 	// silent counts the nodes for which SilentPeer holds. The last of them was marked down at lastDown.
 	silent   int
@@ -81,10 +77,6 @@ func Count(nodes []*v1.Node) Peers {
 	return p
 }
 
-// AsReleased returns the same peers with the rule of schemas 1 to 4, in which a service that is gone counts
-// against the half like a sick one.
-func (p Peers) AsReleased() Peers { return Peers{groups: p.groups, goneCount: true} }
-
 // CountOnce returns a function that calls Count when it is first needed. It is for one goroutine.
 func CountOnce(nodes []*v1.Node) func() Peers {
 	var p Peers
@@ -117,13 +109,9 @@ func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 		t.silent += by
 		t.lastDown = later(t.lastDown, n.GetStateChangeTime())
 	}
-	lost := a.GetUnreadyTime() != nil && !restarts(n, a)
-	if lost {
-		t.lost += by
-	}
 	if node.Live(n) && s.listens() {
 		t.sick += by
-		if lost {
+		if a.GetUnreadyTime() != nil && !restarts(n, a) {
 			t.lostSick += by
 		}
 		if node.CheckFailed(s.report) {

@@ -22,8 +22,6 @@ const (
 	silentFor = 5 * time.Second
 	// avoidAfter is how long an agent must be silent before its node needs a new check to get clients.
 	avoidAfter = 2 * time.Second
-	// tellsOfLateGreetings is the capability from which agents give a silent daemon the lowest weight.
-	tellsOfLateGreetings = 5
 )
 
 // rareCheck returns the pause between HAProxy's own checks of a backend, or 0 for the usual one.
@@ -31,7 +29,7 @@ const (
 // A daemon logs each check that waits for its greeting, and so does each milter. Such checks can be
 // rare where the agents tell HAProxy of a daemon that is dead or hangs, and Silence of a silent host.
 func rareCheck(b *Backend) time.Duration {
-	lacksAgent := func(s Server) bool { return s.AgentPort == 0 || s.agentCapability < tellsOfLateGreetings }
+	lacksAgent := func(s Server) bool { return s.AgentPort == 0 }
 	switch {
 	case b.Greeting == "", !b.watched, slices.ContainsFunc(b.Servers, lacksAgent):
 		return 0

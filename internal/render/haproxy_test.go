@@ -79,23 +79,21 @@ func TestAServerWithASilentAgentIsAvoidedOnce(t *testing.T) {
 }
 
 func TestChecksAreRareOnlyWhereAgentsAndTheRendererWatch(t *testing.T) {
-	const port, current, released = ":7410", 5, 4
+	const port = ":7410"
 	for name, c := range map[string]struct {
 		options Options
-		// address and capability are those of the second agent.
-		address    string
-		capability uint32
-		rare       bool
+		// address is that of the second agent.
+		address string
+		rare    bool
 	}{
-		"both watch":           {Options{Socket: DefaultSocket}, port, current, true},
-		"no socket":            {Options{}, port, current, false},
-		"no renderer stays":    {Options{Socket: DefaultSocket, Once: true}, port, current, false},
-		"an agent has no port": {Options{Socket: DefaultSocket}, "", current, false},
-		"an agent is older":    {Options{Socket: DefaultSocket}, port, released, false},
+		"both watch":           {Options{Socket: DefaultSocket}, port, true},
+		"no socket":            {Options{}, port, false},
+		"no renderer stays":    {Options{Socket: DefaultSocket, Once: true}, port, false},
+		"an agent has no port": {Options{Socket: DefaultSocket}, "", false},
 	} {
 		first, second := nodeOf(1, "", "smtp-inbound:25"), nodeOf(2, "", "smtp-inbound:25")
-		first.Claims.BalancerAddress, first.AgentCapability = port, current
-		second.Claims.BalancerAddress, second.AgentCapability = c.address, c.capability
+		first.Claims.BalancerAddress = port
+		second.Claims.BalancerAddress = c.address
 		file, err := Named("haproxy")(inputOf(first, second), c.options)
 		if err != nil || strings.Contains(string(file.Text), "inter 7500ms") != c.rare {
 			t.Errorf("%s: %v\n%s", name, err, file.Text)

@@ -118,14 +118,15 @@ func TestAPortStaysWhenItsBackendGetsAnotherName(t *testing.T) {
 	}
 }
 
-// oldMember serves no call, so that a renderer asks its function Compute.
-type oldMember struct{}
+// backendsOf is a member that serves only GetBackends.
+type backendsOf func() *v1.Traffic
 
-func (oldMember) Invoke(context.Context, string, any, any, ...grpc.CallOption) error {
-	return status.Error(codes.Unimplemented, "")
+func (b backendsOf) Invoke(_ context.Context, _ string, _, reply any, _ ...grpc.CallOption) error {
+	reply.(*v1.GetBackendsResponse).Traffic = b()
+	return nil
 }
 
-func (oldMember) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
+func (backendsOf) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
 	return nil, status.Error(codes.Unimplemented, "")
 }
 
@@ -137,8 +138,7 @@ func TestAWatchKeepsThePortAlsoAfterItsRestart(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				r := Renderer{Format: f.format, Options: f.options, Path: path, Limit: context.WithCancel}
-				r.Compute = func(context.Context, grpc.ClientConnInterface) (*v1.Traffic, error) { return states[0], nil }
-				r.Watch(ctx, oldMember{}, func(file File, err error) {
+				r.Watch(ctx, backendsOf(func() *v1.Traffic { return states[0] }), func(file File, err error) {
 					if err != nil || !f.has(file, "5221") || os.WriteFile(path, file.Text, 0o600) != nil {
 						t.Errorf("%s: %v\n%s", name, err, file.Text)
 					}

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"roster/client"
 	"roster/proto/pause"
@@ -34,8 +32,6 @@ type Renderer struct {
 	Stale bool
 	// Limit returns the context for one call.
 	Limit func(context.Context) (context.Context, context.CancelFunc)
-	// Compute returns the backends if the member is too old to serve them. It may be nil.
-	Compute func(context.Context, grpc.ClientConnInterface) (*v1.Traffic, error)
 }
 
 // Render returns the file for the backends that a member serves now.
@@ -43,13 +39,10 @@ func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (Fi
 	limited, cancel := r.Limit(ctx)
 	defer cancel()
 	answer, err := v1.NewBackendServiceClient(conn).GetBackends(limited, &v1.GetBackendsRequest{Stale: r.Stale})
-	traffic := answer.GetTraffic()
-	if status.Code(err) == codes.Unimplemented && r.Compute != nil {
-		traffic, err = r.Compute(ctx, conn)
-	}
 	if err != nil {
 		return File{}, err
 	}
+	traffic := answer.GetTraffic()
 	r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
 	if r.NodeTLS != nil {
 		r.Options.trust = r.NodeTLS.choose(ctx, traffic, r.Options)

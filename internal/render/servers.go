@@ -35,9 +35,6 @@ type Server struct {
 	Verdict              string
 	GetsClients, Clients bool
 	Weight               uint32
-
-	// agentCapability is as in v1.Node.
-	agentCapability uint32
 }
 
 // endpointKind says which endpoints a backend takes.
@@ -133,7 +130,6 @@ func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
 		TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()),
 		Assigned: s.GetAssigned(), Backup: region != "" && s.GetRegion() != region, Weight: s.GetWeight(),
 		GetsClients: s.GetGetsClients(), Clients: s.GetGetsClients() || s.GetVerdict() == v1.Verdict_VERDICT_SILENT,
-		agentCapability: s.GetAgentCapability(),
 	}
 	if s.GetVerdict() != v1.Verdict_VERDICT_UNSPECIFIED {
 		server.Verdict = enum.Word(s.GetVerdict())

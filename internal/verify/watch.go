@@ -3,7 +3,6 @@ package verify
 import (
 	"context"
 	"log/slog"
-	"math"
 	"sync"
 	"time"
 
@@ -49,13 +48,8 @@ type Watch struct {
 	logged  map[string]string
 }
 
-// Run works until ctx ends.
-func (w *Watch) Run(ctx context.Context, members grpc.ClientConnInterface) {
-	w.RunFor(ctx, members, math.MaxInt64)
-}
-
-// RunFor is like Run, but returns between two rounds after some time. The next call continues the
-// watch, and may have another connection.
+// RunFor works until ctx ends, or returns between two rounds after some time. The next call continues
+// the watch, and may have another connection.
 func (w *Watch) RunFor(ctx context.Context, members grpc.ClientConnInterface, length time.Duration) {
 	if w.opened == nil {
 		w.opened, w.logged = make(chan struct{}, 1), make(map[string]string)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -114,7 +115,7 @@ func TestWhenAWatchMakesRoundsAndReports(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 200*time.Second)
 			defer cancel()
 			w.RunFor(ctx, got, 45*time.Second)
-			w.Run(ctx, got)
+			w.RunFor(ctx, got, math.MaxInt64)
 			if want.reports == nil {
 				want.reports = want.rounds
 			}

@@ -1,7 +1,7 @@
 # Alerts on what a member shows at /metrics. Their names are the first words of
 # `roster status`; docs/troubleshoot/emergency.md says of each what to do. Scrape every member.
 # Most rules count each member that has the newest state, so they also fire if the leader cannot be
-# scraped. Members of 0.3.0 and before lack roster_current; of those, only the leader counts.
+# scraped.
 # The label `state` is the least that the first word of status says meanwhile.
 #
 # One Prometheus may scrape several clusters if their names or their jobs differ.
@@ -23,14 +23,14 @@ groups:
           summary: NO QUORUM, nodes keep serving
           description: No member that can be scraped knows a leader. Nothing can be changed and nothing is repaired. Start the missing members. If a pool has `users`, do not reboot a node.
       - alert: RosterFloorBroken
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_current == 1) == 1
         for: 15s
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: FLOOR BROKEN
           description: A service has fewer ready nodes than its floor, or users are offline. `roster status` says which and why.
       - alert: RosterUsersOffline
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_offline_user_groups and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_offline_user_groups and on(job, instance) roster_current == 1) > 0
         for: 15s
         labels: {severity: page, state: floor_broken}
         annotations:
@@ -39,7 +39,7 @@ groups:
       - alert: RosterServiceUnserved
         expr: |
           max by (job, cluster, service) (
-            (roster_service_ready_nodes == 0 and roster_service_floor > 0 and on(job, instance) (roster_current == 1 or roster_leads == 1))
+            (roster_service_ready_nodes == 0 and roster_service_floor > 0 and on(job, instance) roster_current == 1)
             * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
         for: 5s
         labels: {severity: page, state: floor_broken}
@@ -49,7 +49,7 @@ groups:
       - alert: RosterVerifyFails
         expr: |
           max by (job, cluster, verifier) (
-            (roster_verify_ok == 0 and on(job, instance) (roster_current == 1 or roster_leads == 1))
+            (roster_verify_ok == 0 and on(job, instance) roster_current == 1)
             * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
         for: 1m
         labels: {severity: page, state: degraded}
@@ -64,35 +64,35 @@ groups:
           summary: leadership changes often
           description: Members answer each other late, as on busy hosts. Each change delays writes for a moment. `roster status` says what to do.
       - alert: RosterFrozen
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_freezes and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_freezes and on(job, instance) roster_current == 1) > 0
         for: 4h
         labels: {severity: ticket, state: frozen}
         annotations:
           summary: FROZEN for over four hours
           description: Nothing is repaired in the frozen scope. `roster status` names the owner, the reason and the end.
       - alert: RosterSafeMode
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_safe_mode and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_safe_mode and on(job, instance) roster_current == 1) == 1
         for: 1m
         labels: {severity: page, state: safe_mode}
         annotations:
           summary: SAFE MODE
           description: So many nodes are down or sick at once that the network or a shared database may be at fault. Roster only restores floors. If the nodes have really failed, type `roster safe-mode exit`.
       - alert: RosterMailStranded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) roster_current == 1) > 0
         for: 5m
         labels: {severity: page, state: degraded}
         annotations:
           summary: mail is queued on a node that is down
           description: No other node can deliver it. `roster status` names the node. Start its host and its agent.
       - alert: RosterMailMayBeStranded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_unknown_nodes and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_unknown_nodes and on(job, instance) roster_current == 1) > 0
         for: 5m
         labels: {severity: page, state: degraded}
         annotations:
           summary: a node that is down has a queue of unknown length
           description: It may have mail that no other node can deliver. `roster status` names the node. Start its host and its agent.
       - alert: RosterDegraded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) (roster_current == 1 or roster_leads == 1) unless on(job, instance) roster_planned_work == 1) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="degraded"} and on(job, instance) roster_current == 1 unless on(job, instance) roster_planned_work == 1) == 1
         for: 10m
         labels: {severity: ticket, state: degraded}
         annotations:
@@ -113,77 +113,77 @@ groups:
           summary: a mail server's certificate needs a renewal or a reload
           description: Clients fail once it has expired. `roster status` names the node, the file and the time.
       - alert: RosterPlanWaits
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_plans_pending and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_plans_pending and on(job, instance) roster_current == 1) > 0
         for: 5m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a plan waits for approval
           description: policy says `approve`. `roster plan list` shows what Roster would do.
       - alert: RosterCanaryFailed
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_canary_failed and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_canary_failed and on(job, instance) roster_current == 1) == 1
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: the canary of a rollout failed
           description: The new topology has failed on its first nodes, and the rollout waits. `roster rollout resume` or `roster rollout abort`.
       - alert: RosterRolloutPaused
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_rollout{state="paused"} and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_rollout{state="paused"} and on(job, instance) roster_current == 1) == 1
         for: 4h
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a rollout has been paused for over four hours
           description: Somebody may have forgotten it. `roster status` names who paused it and why; `roster rollout resume` or `roster rollout abort`.
       - alert: RosterNodesMissing
-        expr: max by (job, cluster, pool) (roster_pool_missing_nodes * on(job, instance) group_left(cluster) roster_info and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster, pool) (roster_pool_missing_nodes * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_current == 1) > 0
         for: 10m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: the cluster is too small for its load
           description: Pool {{ $labels.pool }} lacks {{ $value }} nodes. `roster explain {{ $labels.pool }}` says which kind. Add them.
       - alert: RosterPoolOverloaded
-        expr: max by (job, cluster, pool) (roster_pool_limited * on(job, instance) group_left(cluster) roster_info and on(job, instance) (roster_current == 1 or roster_leads == 1) unless on(job, instance, pool) roster_pool_missing_nodes > 0) == 1
+        expr: max by (job, cluster, pool) (roster_pool_limited * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_current == 1 unless on(job, instance, pool) roster_pool_missing_nodes > 0) == 1
         for: 10m
         labels: {severity: ticket, state: degraded}
         annotations:
           summary: a pool does not get the nodes that its load needs
           description: The nodes of pool {{ $labels.pool }} are above their target. `roster status` says what holds the pool back.
       - alert: RosterHostNotBack
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) (roster_current == 1 or roster_leads == 1)) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) roster_current == 1) > 0
         for: 30s
         labels: {severity: page, state: degraded}
         annotations:
           summary: a host did not come back from a maintenance
           description: Its agent or its member has been away for longer than allowed. `roster maintenance status` names it.
       - alert: RosterMaintenanceStopped
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_stopped and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_stopped and on(job, instance) roster_current == 1) == 1
         for: 5m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a maintenance has stopped
           description: A node failed and stays drained. `roster maintenance status` says why.
       - alert: RosterMaintenanceUnattended
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_unattended and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_unattended and on(job, instance) roster_current == 1) == 1
         for: 1h
         labels: {severity: ticket, state: ok}
         annotations:
           summary: a maintenance has had no caller for an hour
           description: No work begins. `roster maintenance status` says who must act.
       - alert: RosterPlannedWorkLasts
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_planned_work and on(job, instance) (roster_current == 1 or roster_leads == 1)) == 1 unless on(job, cluster) max by (job, cluster) (roster_info * on(job, instance) group_left() (roster_status{state="degraded"} + on(job, instance) roster_survives_unkept)) == 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_planned_work and on(job, instance) roster_current == 1) == 1 unless on(job, cluster) max by (job, cluster) (roster_info * on(job, instance) group_left() (roster_status{state="degraded"} + on(job, instance) roster_survives_unkept)) == 0
         for: 24h
         labels: {severity: ticket, state: ok}
         annotations:
           summary: planned work has left the cluster short for a day
           description: Somebody may have forgotten a drained node. `roster status` names it, and who drained it.
       - alert: RosterPromiseBroken
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) (roster_current == 1 or roster_leads == 1) unless on(job, instance) roster_planned_work == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_survives_unkept and on(job, instance) roster_current == 1 unless on(job, instance) roster_planned_work == 1) > 0
         for: 30m
         labels: {severity: ticket, state: ok}
         annotations:
           summary: the cluster would not survive what its topology promises
           description: With the present nodes, the cluster would not survive a loss that `survives` names. `roster survive` shows which loss would cost what, and the fix.
       - alert: RosterMemberSilent
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) (roster_current == 1 or roster_leads == 1) unless on(job, instance) roster_members{state="silent"} <= on(job, instance) roster_planned_outage_members) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_members{state="silent"} and on(job, instance) roster_current == 1 unless on(job, instance) roster_members{state="silent"} <= on(job, instance) roster_planned_outage_members) > 0
         for: 1m
         labels: {severity: ticket, state: degraded}
         annotations:

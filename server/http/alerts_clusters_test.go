@@ -64,8 +64,8 @@ type scraped struct {
 	// Prometheus' own series.
 	lost bool
 	up   string
-	// leaderLost means that only the follower is scraped. released members lack roster_current.
-	leaderLost, released bool
+	// leaderLost means that only the follower is scraped.
+	leaderLost bool
 }
 
 func (c scraped) series() (all []map[string]string) {
@@ -74,9 +74,7 @@ func (c scraped) series() (all []map[string]string) {
 			continue
 		}
 		values := maps.Clone(healthy)
-		if !c.released {
-			values["roster_current{"] = 1
-		}
+		values["roster_current{"] = 1
 		values["roster_leads{"] = 1 - member
 		values[fmt.Sprintf(`roster_info{cluster=%q,member="m%d",version="1",`, c.name, member)] = 1
 		values["up{"] = 1
@@ -137,7 +135,6 @@ func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
 	}
 	for _, rule := range file.Groups[0].Rules {
 		expect(rule.Alert+" without the leader", "2m", rule.Alert, labels, scraped{job: "roster", name: "sick", values: troubles[rule.Alert], leaderLost: true})
-		expect(rule.Alert+" of a release", "2m", rule.Alert, labels, scraped{job: "roster", name: "sick", values: troubles[rule.Alert], released: true})
 	}
 	expect("a follower is out of date", "2m", "", "",
 		scraped{job: "roster", name: "sick", values: map[string]int{"roster_current{": 0, "roster_safe_mode{": 1}, leaderLost: true})

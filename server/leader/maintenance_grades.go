@@ -15,9 +15,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// recordsHealth is the first schema in which a maintenance knows the health that its nodes had.
-const recordsHealth = 3
-
 // StartOfMaintenance returns the command that starts the maintenance of a plan for this state.
 func StartOfMaintenance(state *fsm.State, plan *v1.PlanMaintenanceResponse, reason string) *storev1.StartMaintenance {
 	c := &storev1.StartMaintenance{Nodes: plan.GetNodes(), Settings: plan.GetSettings(), Reason: reason, Outages: plan.GetOutages()}
@@ -25,7 +22,7 @@ func StartOfMaintenance(state *fsm.State, plan *v1.PlanMaintenanceResponse, reas
 	for _, id := range plan.GetNodes() {
 		n := state.Node(id)
 		for i, service := range possibleServices(n, state.Effective()) {
-			// Good is the default. But each node needs one entry, or it looks like one from an older schema.
+			// Good is the default. But each node needs one entry, since a stored maintenance may have none.
 			if grade := peers.Accepted(n, service); grade != health.Good || i == 0 {
 				grades.AcceptedGrades = append(grades.AcceptedGrades, &v1.ServiceGrade{Node: id, Service: service, Grade: grade})
 			}
@@ -52,9 +49,6 @@ func possibleServices(n *v1.Node, t *v1.Topology) []string {
 // unhealthy names a service of a node that is worse than before the work, or returns nil. A failed
 // check counts also if it failed before the work, until it passes or the operator cordons the node.
 func (v *maintenanceView) unhealthy(n *v1.Node) *v1.Reason {
-	if v.state.Cluster().GetSchema() < recordsHealth {
-		return nil
-	}
 	e := maintenance.Find(v.m, n.GetId())
 	for _, service := range possibleServices(n, v.cluster.Topology) {
 		shouldServe := node.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING

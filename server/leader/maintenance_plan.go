@@ -192,8 +192,6 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 	switch work := v.m.GetSettings().GetWork(); {
 	case work == maintenance.Reboot && n.GetBootId() == "":
 		return reasons.New(reasons.NoBootID)
-	case work == maintenance.Restart && !health.KnowsMaintenance(n):
-		return reasons.New(reasons.AgentsTooOld, "nodes", n.GetId(), "capability", "3")
 	case work == maintenance.Restart:
 		if c := slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetDriver, externalDriver); c != nil {
 			return reasons.New(reasons.DaemonIsExternal, "service", c.GetName())

@@ -35,8 +35,6 @@ func (v *maintenanceView) queueNotice(n *v1.Node) *v1.Reason {
 	}
 	lacksTarget := func(daemon string) bool { return len(v.queueTargets(n, daemon)) == 0 }
 	switch choice := v.m.GetSettings().GetQueue(); {
-	case !maintenance.KnowsQueueChoice(n):
-		return holds("agent")
 	case choice == maintenance.WaitForQueue:
 		return holds("wait")
 	case choice == maintenance.KeepQueue && !maintenance.SeesDeliveries(n):

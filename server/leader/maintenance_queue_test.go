@@ -45,7 +45,6 @@ func TestThePlanSaysWhatHappensToEachQueue(t *testing.T) {
 			{maintenance.WaitForQueue, 0, 4, "", ""},
 			{maintenance.WaitForQueue, 18, 4, reasons.QueueHoldsWork, "wait"},
 			{maintenance.KeepQueue, 18, 4, reasons.QueueKept, ""},
-			{maintenance.KeepQueue, 18, 3, reasons.QueueHoldsWork, "agent"},
 			{maintenance.KeepQueue, 18, 4, reasons.QueueHoldsWork, "deliveries"},
 			{maintenance.MoveQueue, 18, 4, reasons.QueueHoldsWork, "target"},
 		} {

@@ -79,7 +79,7 @@ func TestNodesThatCannotBeTakenAreNamedBeforeAnythingBegins(t *testing.T) {
 		change(c)
 		s.Must(fsm.Command(c))
 	}
-	old := func(s *site) { register(s, func(c *storev1.RegisterNode) { c.Capability, c.BootId = 0, "" }) }
+	noBootID := func(s *site) { register(s, func(c *storev1.RegisterNode) { c.BootId = "" }) }
 	claim := func(change func(*v1.ServiceClaim)) func(*site) {
 		return func(s *site) { register(s, func(c *storev1.RegisterNode) { change(c.GetClaims().GetServices()[0]) }) }
 	}
@@ -94,9 +94,8 @@ func TestNodesThatCannotBeTakenAreNamedBeforeAnythingBegins(t *testing.T) {
 		"a floor":                    {maintenance.Restart, func(s *site) { s.Apply(strings.Replace(loose, "floor: 2", "floor: 5", 1)) }, reasons.StopBreaksFloor, "n1 n2 n3 n4 n5"},
 		"a node is down":             {maintenance.Command, func(s *site) { s.SetState("n4", v1.NodeState_NODE_STATE_DOWN) }, reasons.NodeDown, "n4"},
 		"a cordon":                   {maintenance.Command, func(s *site) { s.try(&storev1.CordonNode{Id: "n4", Cordoned: true}) }, reasons.CordonLosesServices, "n4"},
-		"an old agent and a reboot":  {maintenance.Reboot, old, reasons.NoBootID, "n4"},
-		"an old agent restarts":      {maintenance.Restart, old, reasons.AgentsTooOld, "n4"},
-		"an old agent is upgraded":   {maintenance.Command, old, "", ""},
+		"no boot id, and a reboot":   {maintenance.Reboot, noBootID, reasons.NoBootID, "n4"},
+		"no boot id, and a command":  {maintenance.Command, noBootID, "", ""},
 		"an external daemon":         {maintenance.Restart, claim(func(c *v1.ServiceClaim) { c.Driver = "external" }), reasons.DaemonIsExternal, "n4"},
 		"never_stop":                 {maintenance.Command, claim(func(c *v1.ServiceClaim) { c.NeverStop = true }), reasons.ServiceNeverStopped, "n4"},
 		"local mailboxes":            {maintenance.Command, claim(func(c *v1.ServiceClaim) { c.Storage = "local" }), reasons.DataOnNodes, "n4"},

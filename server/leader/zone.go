@@ -7,12 +7,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 )
 
 // confirmsZones is the first schema with the command ConfirmZone.
-const confirmsZones = 3
+const confirmsZones = schema.Third
 
 // ConfirmZones lets drains go on when the DNS secondaries know of them, until ctx ends. confirmation
 // returns what they have, or nil if that is unknown.

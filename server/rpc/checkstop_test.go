@@ -43,6 +43,12 @@ func threeByThree(t *testing.T) *testAPI {
 		&v1.Member{Id: "id-2", Name: "m2", Address: "m2.example.org:7401", RaftAddress: "10.0.0.2:7400"},
 		&v1.Member{Id: "id-3", Name: "m3", Address: "10.0.0.9:7401", RaftAddress: "10.0.0.9:7400"},
 	)
+	for node, member := range map[string]string{"n-1": "id-1", "n-2": "id-2"} {
+		n := l.log.Machine.State().Node(node)
+		l.log.Must(fsm.Command(&storev1.ReportNode{
+			Id: node, Instance: n.GetInstance(), ReportedGeneration: n.GetReportedGeneration(), Reports: n.GetReports(), HostMembers: []string{member},
+		}))
+	}
 	l.members.voting = []string{"id-1", "id-2", "id-3"}
 	return l
 }
@@ -59,7 +65,7 @@ func TestNodesMayStopWhileFloorsAndTheMembersQuorumHold(t *testing.T) {
 	}{
 		{"one node and its member", []string{"n-1"}, nil, nil, nil, true, "m1", "STOP_KEEPS_QUORUM answering=2 members=m1 needed=2 voters=3", ""},
 		{"one node without a member", []string{"n-3"}, nil, nil, nil, true, "", "STOP_KEEPS_FLOOR floor=2 ready=2", "QUORUM"},
-		{"a member by its raft address", []string{"n-2"}, nil, nil, nil, true, "m2", "", ""},
+		{"another node and its member", []string{"n-2"}, nil, nil, nil, true, "m2", "", ""},
 		{"a floor breaks", []string{"n-2", "n-3"}, nil, nil, nil, false, "m2", "STOP_BREAKS_FLOOR floor=2 ready=1", "QUORUM"},
 		{"the quorum breaks", []string{"n-1"}, nil, []string{"id-3"}, nil, false, "m1", "STOP_BREAKS_QUORUM answering=1 members=m1 missing=m3 needed=2", "FLOOR"},
 		{"the silent one stops", []string{"n-1"}, nil, []string{"id-1"}, nil, true, "m1", "answering=2", ""},
@@ -208,7 +214,7 @@ func TestADrainAndAStopCountTheMemberThatTheAgentReports(t *testing.T) {
 	claims := fixture.Claims("imap")
 	claims.Services[0].Endpoints[0].Host = "10.0.0.1" // the address of m1, which the report overrules
 	l.log.Must(&storev1.Command{Command: &storev1.Command_RegisterNode{RegisterNode: &storev1.RegisterNode{
-		Id: "n-4", Instance: fixture.Instance("n-4"), Claims: claims, Capability: reportsHostMembers,
+		Id: "n-4", Instance: fixture.Instance("n-4"), Claims: claims,
 	}}})
 	l.log.Must(&storev1.Command{Command: &storev1.Command_ReportNode{ReportNode: &storev1.ReportNode{
 		Id: "n-4", Instance: fixture.Instance("n-4"), HostMembers: []string{"id-3", "unknown", "id-3"},

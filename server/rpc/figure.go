@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
@@ -51,10 +50,7 @@ func askForFigures[R, A any](ctx context.Context, m *Member, r *R, here func(*fi
 		answer, err = here(&figures{Member: *m}, ctx, r)
 		return err
 	})
-	if status.Code(err) == codes.Unimplemented {
-		return nil, rpcerror.New(codes.FailedPrecondition, rpcerror.OldLeader,
-			"the leader runs a version of Roster that has no figures; fix: upgrade all members, which `roster member list` shows")
-	} else if err != nil {
+	if err != nil {
 		return nil, toStatus(err)
 	}
 	return answer, nil

@@ -15,17 +15,13 @@ import (
 	"roster/server/channel"
 )
 
-// reportsHostMembers is the capability from which agents report Node.host_members.
-const reportsHostMembers = 2
-
-// membersOn returns the members that stop with the hosts of the nodes. For an agent that
-// does not report them, or that is down, it compares the addresses of its node with those of
-// the members.
+// membersOn returns the members that stop with the hosts of the nodes. The report of a node that
+// is not up may be old, so it also compares the addresses of that node with those of the members.
 func membersOn(ctx context.Context, state *fsm.State, nodes ...*v1.Node) []*v1.Member {
 	var reported, hosts []string
 	for _, n := range nodes {
 		reported = append(reported, n.GetHostMembers()...)
-		if n.GetAgentCapability() < reportsHostMembers || n.GetState() == v1.NodeState_NODE_STATE_DOWN {
+		if n.GetState() != v1.NodeState_NODE_STATE_UP {
 			hosts = append(hosts, hostsOf(n)...)
 		}
 	}

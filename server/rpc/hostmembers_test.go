@@ -24,13 +24,13 @@ func TestAddressesFindTheMemberWhereNoAgentReportsIt(t *testing.T) {
 		node *v1.Node
 		want []string
 	}{
-		"an old agent that calls from the member's address": {&v1.Node{State: up, Address: "10.1.0.1"}, []string{"m1"}},
-		"an old agent with another spelling":                {&v1.Node{State: up, Claims: at("FD00:0::2")}, []string{"m2"}},
-		"an old agent on loopback":                          {&v1.Node{State: up, Address: "127.0.0.1"}, nil},
-		"an old agent elsewhere":                            {&v1.Node{State: up, Address: "10.0.0.7", Claims: at("10.0.0.7")}, nil},
-		"an agent that reports none":                        {&v1.Node{State: up, Address: "10.0.0.1", AgentCapability: reportsHostMembers}, nil},
-		"an agent that ended before the member came":        {&v1.Node{State: down, Address: "10.0.0.1", AgentCapability: reportsHostMembers}, []string{"m1"}},
-		"the last report of an agent that ended":            {&v1.Node{State: down, HostMembers: []string{"id-2"}, AgentCapability: reportsHostMembers}, []string{"m2"}},
+		"a lost agent that called from the member's address": {&v1.Node{State: down, Address: "10.1.0.1"}, []string{"m1"}},
+		"a lost agent with another spelling":                 {&v1.Node{State: down, Claims: at("FD00:0::2")}, []string{"m2"}},
+		"a lost agent on loopback":                           {&v1.Node{State: down, Address: "127.0.0.1"}, nil},
+		"a lost agent elsewhere":                             {&v1.Node{State: down, Address: "10.0.0.7", Claims: at("10.0.0.7")}, nil},
+		"an agent that reports none":                         {&v1.Node{State: up, Address: "10.0.0.1"}, nil},
+		"an agent that ended before the member came":         {&v1.Node{State: down, Address: "10.0.0.1"}, []string{"m1"}},
+		"the last report of an agent that ended":             {&v1.Node{State: down, HostMembers: []string{"id-2"}}, []string{"m2"}},
 	} {
 		if got := slice.Map(membersOn(t.Context(), state, c.node), memberName); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/proto/english"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -25,7 +26,7 @@ type incidentServer struct {
 }
 
 // incidentSchema is the first schema with incidents.
-const incidentSchema = 4
+const incidentSchema = schema.Fourth
 
 // ListIncidents implements IncidentService.
 func (s *incidentServer) ListIncidents(ctx context.Context, r *v1.ListIncidentsRequest) (*v1.ListIncidentsResponse, error) {

@@ -42,11 +42,7 @@ func (m *Member) passOn(ctx context.Context, method string, request readRequest)
 		return nil // this member's own answer or error is as good
 	}
 	if request.GetStale() || isStaleStatus(answer) {
-		age := header.Get(client.AgeHeader)
-		if len(age) == 0 {
-			return nil // a member of 0.4.0 may be catching up too, and does not say so
-		}
-		_ = grpc.SetHeader(ctx, metadata.MD{client.AgeHeader: age}) // it fails only outside a call
+		_ = grpc.SetHeader(ctx, metadata.MD{client.AgeHeader: header.Get(client.AgeHeader)}) // it fails only outside a call
 	}
 	if response, isStatus := answer.(*v1.GetStatusResponse); isStatus && response.GetStatus() != nil {
 		// `roster member leave` removes the member in answered_by, so that must be the one that was called.

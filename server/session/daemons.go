@@ -2,11 +2,11 @@ package session
 
 import (
 	"slices"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -14,19 +14,13 @@ import (
 	"roster/internal/users/usergroup"
 	"roster/internal/zone"
 	"roster/proto/reasons"
-	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 // storesDaemons reports whether the cluster's schema has the reports on daemons.
 func storesDaemons(state *fsm.State) bool {
-	return state.Cluster().GetSchema() >= daemonsSchema()
+	return state.Cluster().GetSchema() >= schema.Second
 }
-
-// daemonsSchema is computed at its first use, because that would add 9 ms to the start of every command.
-var daemonsSchema = sync.OnceValue(func() uint32 {
-	return fsm.SchemaOf(fsm.Command(&storev1.ReportNode{Daemons: []*v1.DaemonReport{{}}}))
-})
 
 // daemonsDiffer returns how much the daemons in a heartbeat differ from the record of its node.
 func daemonsDiffer(n *v1.Node, beat *v1.Heartbeat) (most difference) {

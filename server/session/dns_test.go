@@ -32,8 +32,7 @@ func TestTheDelayOfADrainCountsFromWhenTheSecondariesKnow(t *testing.T) {
 					t.Helper()
 					n := d.Machine.State().Node("n")
 					next := updateOf(d.Machine.State(), n, nil)
-					a := next.assignments(n)[0]
-					// Agents of 0.1.0 discard a stored set with a field that they do not know.
+					a := assignmentsFor(n)[0]
 					if !next.newerThan(sent) || a.GetDnsWait() != nil || a.GetAwaitedZone() != 0 ||
 						a.GetDrainDelay().AsDuration().Round(time.Second) != delay || a.GetDrainTimeout().AsDuration().Round(time.Second) != timeout {
 						t.Errorf("want %v and %v, have %v", delay, timeout, a)

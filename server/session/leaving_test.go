@@ -61,22 +61,18 @@ func TestEveryMemberLowersTheWeightOfNodesThatTheRolloutDrainsLater(t *testing.T
 
 const withDrainIdle = "name: all\npools: [{name: imap, services: [imap], all: true}]\nservices: [{name: imap, drain_idle: 30s}]"
 
-func TestOnlyAgentsThatKnowDrainIdleAreAskedForIt(t *testing.T) {
-	for capability, want := range map[uint32]time.Duration{0: 0, 2: 0, 3: 30 * time.Second} {
-		withCluster(t, func(d *testCluster) {
-			d.Register("other", "imap")
-			d.Apply(withDrainIdle)
-			h := hello("n", "imap")
-			h.Capability = capability
-			a := d.open(d.hub, h)
-			a.welcomed()
-			a.set()
-			d.Move("n", v1.Action_ACTION_START, "imap", "test", "imap")
-			a.set()
-			d.Move("n", v1.Action_ACTION_DRAIN, "imap", "test", "imap")
-			if got := a.set().GetAssignments()[0]; got.GetDrainIdle().AsDuration() != want || want == 0 && got.DrainIdle != nil {
-				t.Errorf("capability %d: %v", capability, got)
-			}
-		})
-	}
+func TestAnAgentIsAskedForDrainIdle(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
+		d.Register("other", "imap")
+		d.Apply(withDrainIdle)
+		a := d.open(d.hub, hello("n", "imap"))
+		a.welcomed()
+		a.set()
+		d.Move("n", v1.Action_ACTION_START, "imap", "test", "imap")
+		a.set()
+		d.Move("n", v1.Action_ACTION_DRAIN, "imap", "test", "imap")
+		if got := a.set().GetAssignments()[0]; got.GetDrainIdle().AsDuration() != 30*time.Second {
+			t.Error(got)
+		}
+	})
 }

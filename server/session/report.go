@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/proto/pause"
 	"roster/proto/reasons"
@@ -27,7 +28,7 @@ const (
 )
 
 // storesSignals is the schema from which reports have signals.
-const storesSignals = 4
+const storesSignals = schema.Fourth
 
 // completeHealth adds to a heartbeat what only the reports of other nodes show.
 func (c *agentSession) completeHealth(beat *v1.Heartbeat) {

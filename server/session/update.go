@@ -10,17 +10,12 @@ import (
 	"roster/fsm"
 	"roster/fsm/effect"
 	"roster/fsm/freeze"
-	"roster/fsm/rollout"
-	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
-
-// drainCapability is the first capability of agents that know AssignmentSet.drain.
-const drainCapability = 4
 
 // version orders the sets of a node. An agent never accepts an older set.
 type version struct{ epoch, generation uint64 }
@@ -40,8 +35,6 @@ type agentUpdate struct {
 	supersedes   *v1.SetVersion
 	placedTasks  []string
 	standbyTasks []string
-	// leastDelay is the shortest delay of a drain.
-	leastDelay time.Duration
 }
 
 func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
@@ -49,23 +42,10 @@ func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate
 		version:    version{state.Cluster().GetEpoch(), node.GetGeneration()},
 		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
 		keepQueue:  maintenance.KeepsQueue(node),
-		drain:      node.GetSettings().GetDrain() != nil && node.GetAgentCapability() >= drainCapability,
+		drain:      node.GetSettings().GetDrain() != nil,
 		freezes:    freezesOf(freezes, node),
 		supersedes: node.GetSupersedes(),
-		leastDelay: leastDelay(state, node),
 	}
-}
-
-// keepsDrainDelay is the first schema in which Apply keeps the delay of a drain near its deadline.
-const keepsDrainDelay = 3
-
-// leastDelay restores the delay of a drain that begins near its deadline. In older schemas, Apply
-// drops it, and the leader waits only for rollout.StopGrace.
-func leastDelay(state *fsm.State, node *v1.Node) time.Duration {
-	if state.Cluster().GetSchema() >= keepsDrainDelay || node.GetSettings().GetDrain().GetDeadlineTime() == nil {
-		return 0
-	}
-	return effect.DrainDelay(node, min(state.Effective().GetPolicy().GetDrainDelay().AsDuration(), rollout.StopGrace))
 }
 
 // newerThan reports whether w has changes that the agent has not received yet.
@@ -81,32 +61,25 @@ func (w agentUpdate) newerThan(sent agentUpdate) bool {
 // message returns the set of a node. now is the cluster's time.
 func (w agentUpdate) message(node *v1.Node, now time.Time) *v1.SessionResponse {
 	return &v1.SessionResponse{Message: &v1.SessionResponse_Set{Set: &v1.AssignmentSet{
-		Epoch: w.epoch, Generation: w.generation, Assignments: w.assignments(node),
+		Epoch: w.epoch, Generation: w.generation, Assignments: assignmentsFor(node),
 		Empty: len(node.GetAssignments()) == 0, Observe: w.observe, Freezes: freezeMessages(w.freezes, now), Supersedes: w.supersedes,
-		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons() && health.KnowsMaintenance(node),
-		NeedsPool:   node.GetNeedsPool() && node.GetAgentCapability() > 0,
+		StopDaemons: node.GetSettings().GetDrain().GetStopDaemons(),
+		NeedsPool:   node.GetNeedsPool(),
 		PlacedTasks: w.placedTasks, StandbyTasks: w.standbyTasks, KeepQueue: w.keepQueue, Drain: w.drain,
 	}}}
 }
 
-// assignments returns the assignments of a node without what its agent does not know. A released
-// agent would discard a stored set that has an unknown field.
-func (w agentUpdate) assignments(n *v1.Node) []*v1.Assignment {
+// assignmentsFor returns the assignments of a node as its agent needs them. An agent knows no DNS, so
+// a drain that waits for the secondaries gets a longer delay instead.
+func assignmentsFor(n *v1.Node) []*v1.Assignment {
 	return slice.Map(n.GetAssignments(), func(a *v1.Assignment) *v1.Assignment {
-		if a.GetDnsWait() != nil { // agents of every release follow a delay that changes
-			closes, ends := effect.DrainCloses(n, a), effect.DrainEnds(n, a)
-			a = node.CopyAssignment(a)
-			a.DrainDelay, a.DrainTimeout = durationpb.New(closes.Sub(a.GetChangeTime().AsTime())), durationpb.New(ends.Sub(closes))
-			a.DnsWait, a.AwaitedZone = nil, 0
+		if a.GetDnsWait() == nil {
+			return a
 		}
-		if a.GetDrainIdle() != nil && !health.KnowsDrainIdle(n) {
-			a = node.CopyAssignment(a)
-			a.DrainIdle = nil
-		}
-		if a.GetWanted() == v1.Wanted_WANTED_DRAINING && a.GetDrainDelay().AsDuration() < w.leastDelay {
-			a = node.CopyAssignment(a)
-			a.DrainDelay = durationpb.New(w.leastDelay)
-		}
+		closes, ends := effect.DrainCloses(n, a), effect.DrainEnds(n, a)
+		a = node.CopyAssignment(a)
+		a.DrainDelay, a.DrainTimeout = durationpb.New(closes.Sub(a.GetChangeTime().AsTime())), durationpb.New(ends.Sub(closes))
+		a.DnsWait, a.AwaitedZone = nil, 0
 		return a
 	})
 }

@@ -81,27 +81,23 @@ func TestAnAgentGetsEachChangeOfItsMode(t *testing.T) {
 	})
 }
 
-func TestAnAgentLearnsOfItsDrainIfItKnowsTheField(t *testing.T) {
-	for capability, knows := range map[uint32]bool{3: false, 4: true} {
-		withCluster(t, func(d *testCluster) {
-			h := hello("n", "imap")
-			h.Capability = capability
-			a := d.open(d.hub, h)
-			a.welcomed()
-			held := a.set()
-			for _, drained := range []bool{true, false} {
-				d.Must(fsm.Command(&storev1.DrainNode{Id: "n", Drained: drained}))
-				for _, m := range a.heard() {
-					if m.GetSet() != nil {
-						held = m.GetSet()
-					}
-				}
-				if held.GetDrain() != (drained && knows) {
-					t.Errorf("capability %d, drained %v: the set is %v", capability, drained, held)
+func TestAnAgentLearnsOfItsDrain(t *testing.T) {
+	withCluster(t, func(d *testCluster) {
+		a := d.open(d.hub, hello("n", "imap"))
+		a.welcomed()
+		held := a.set()
+		for _, drained := range []bool{true, false} {
+			d.Must(fsm.Command(&storev1.DrainNode{Id: "n", Drained: drained}))
+			for _, m := range a.heard() {
+				if m.GetSet() != nil {
+					held = m.GetSet()
 				}
 			}
-		})
-	}
+			if held.GetDrain() != drained {
+				t.Errorf("drained %v: the set is %v", drained, held)
+			}
+		}
+	})
 }
 
 // After a restore, the state may lack services that an agent runs. If the agent

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"roster/internal/explain"
-	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -84,12 +83,8 @@ func (t *sources) missingFigures() (all []*problem) {
 			continue // the topology has changed since
 		}
 		live := slice.Filter(missing.GetNodes(), func(id string) bool { return node.Live(t.in.State.Node(id)) })
-		sends := func(id string) bool { return health.SendsFigures(t.in.State.Node(id)) }
-		if old := slices.DeleteFunc(slices.Clone(live), sends); len(old) > 0 {
-			all = append(all, note(reasons.New(reasons.NoFigures, "pool", missing.GetPool(), "nodes", reasons.List(old))))
-		}
-		if others := slice.Filter(live, sends); len(others) > 0 {
-			all = append(all, note(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), others)))
+		if len(live) > 0 {
+			all = append(all, note(reasons.OfMissingMetric(missing.GetPool(), scale.GetMetric(), live)))
 		}
 	}
 	return all

@@ -38,18 +38,18 @@ func TestEveryKnownServiceAnswersItsProbe(t *testing.T) {
 			spec := conformance.Spec(t, name)
 			d := open(t, spec, v1.ChangeMode_CHANGE_MODE_LIVE)
 			e := spec.Services[0].GetEndpoints()[0]
-			if err := probe.Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) {
+			if err := new(probe.Prober).Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) {
 				t.Fatalf("before the start: %v", err)
 			}
 			must(t, d.Set(t.Context(), daemon.Set{name: daemon.Open}))
-			must(t, probe.Check(t.Context(), e))
+			must(t, new(probe.Prober).Check(t.Context(), e))
 			must(t, d.Close())
 			silent, err := net.Listen("tcp", net.JoinHostPort(e.GetHost(), strconv.Itoa(int(e.GetPort()))))
 			must(t, err)
 			defer silent.Close()
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 			defer cancel()
-			if err := probe.Check(ctx, e); name != "something-else" && !errors.Is(err, probe.ErrTimeout) {
+			if err := new(probe.Prober).Check(ctx, e); name != "something-else" && !errors.Is(err, probe.ErrTimeout) {
 				t.Fatalf("while it hangs: %v", err)
 			}
 		})
@@ -91,13 +91,13 @@ func TestAStartWithADelayOpensItsPortsLater(t *testing.T) {
 	e := spec.Services[0].GetEndpoints()[0]
 	d.SetStartDelay(time.Hour)
 	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open}))
-	if err := probe.Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) {
+	if err := new(probe.Prober).Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) {
 		t.Fatalf("during the delay: %v", err)
 	}
 	must(t, d.Set(t.Context(), daemon.Set{}))
 	d.SetStartDelay(10 * time.Millisecond)
 	must(t, d.Set(t.Context(), daemon.Set{"imap": daemon.Open}))
-	await.Within(t, time.Minute, time.Millisecond, "it opens", func() error { return probe.Check(t.Context(), e) })
+	await.Within(t, time.Minute, time.Millisecond, "it opens", func() error { return new(probe.Prober).Check(t.Context(), e) })
 }
 
 func TestACrashEndsEverySessionAndIsObserved(t *testing.T) {

@@ -77,12 +77,11 @@ func WatchEnds() (*Ends, error) {
 	return &Ends{conn}, nil
 }
 
-// Only makes the kernel leave out the connections of other local ports. Otherwise each connection
+// OnlyAt makes the kernel leave out the connections of other local ports. Otherwise each connection
 // of the host, such as one to a database, wakes the caller. If the kernel refuses a filter that
 // long, all connections arrive.
-func (e *Ends) Only(ports []uint16) { e.OnlyAt(ports, nil) }
-
-// OnlyAt is like Only. If the endpoints have one address, and that is in 127.0.0.0/8, it also leaves
+//
+// If the endpoints have one address, and that is in 127.0.0.0/8, it also leaves
 // out the rest of this network. Agents that share a host have one such address each.
 func (e *Ends) OnlyAt(ports []uint16, addresses []netip.Addr) {
 	const localPortAt, localAddressAt = unix.NLMSG_HDRLEN + 4, unix.NLMSG_HDRLEN + 8 // in inet_diag_msg

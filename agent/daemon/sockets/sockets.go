@@ -106,10 +106,7 @@ type Sessions struct {
 	forwardsErr error
 }
 
-// ReadSessions lists the connections of this host.
-func ReadSessions() (Sessions, error) { return ReadSessionsAt(nil) }
-
-// ReadSessionsAt is like ReadSessions, but may leave out other local ports.
+// ReadSessionsAt lists the connections of this host. If ports are given, it may leave out other local ports.
 func ReadSessionsAt(ports []uint32) (Sessions, error) {
 	established, err := list(Established, ports...)
 	listening, err2 := list(Listening, ports...)

@@ -118,16 +118,8 @@ type State struct {
 	// Began is when the check began that gave this state. It is zero if no check has given a
 	// result since New.
 	Began time.Time
-	// Held is always false.
-	//
-	// Deprecated: a check that passes again has the status Works at once.
-	Held bool
 	// Flaps counts how often the check failed again soon after a failure had ended.
 	Flaps int
-	// Until is always zero.
-	//
-	// Deprecated: see Held.
-	Until time.Time
 	// SlowerThan is not zero if the status is Works, but several recent checks took longer than this.
 	SlowerThan time.Duration
 }

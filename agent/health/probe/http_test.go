@@ -81,7 +81,7 @@ func TestWebServicesAreFoundWhereTheirStandardsSay(t *testing.T) {
 			defer s.Close()
 			host, port, _ := net.SplitHostPort(s.Listener.Addr().String())
 			number, _ := strconv.ParseUint(port, 10, 16)
-			err := probe.Check(t.Context(), &v1.Endpoint{Service: c.service, Host: host, Port: uint32(number), Path: c.path})
+			err := new(probe.Prober).Check(t.Context(), &v1.Endpoint{Service: c.service, Host: host, Port: uint32(number), Path: c.path})
 			if (err != nil) != c.fails || c.fails && !errors.Is(err, probe.ErrAnswer) {
 				t.Fatalf("check: %v", err)
 			}

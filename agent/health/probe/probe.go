@@ -129,12 +129,6 @@ type Prober struct {
 	shared *memory
 }
 
-// Check returns nil if the endpoint's service works. It remembers nothing. Use
-// a Prober to check the same endpoint repeatedly.
-func Check(ctx context.Context, endpoint *v1.Endpoint) error {
-	return new(Prober).Check(ctx, endpoint)
-}
-
 // Check returns nil if the endpoint's service works.
 func (p *Prober) Check(ctx context.Context, endpoint *v1.Endpoint) error {
 	endpoint = p.forThisHost(ctx, endpoint)

@@ -146,7 +146,7 @@ func TestAValidGreetingPassesAndTheProbeLogsOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := play(t, c.service, c.way, c.script)
-			if err := probe.Check(t.Context(), p.endpoint); err != nil {
+			if err := new(probe.Prober).Check(t.Context(), p.endpoint); err != nil {
 				t.Fatal(err)
 			}
 			heard := <-p.heard
@@ -173,7 +173,7 @@ func TestAnUnexpectedAnswerFails(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := play(t, c.service, c.way, script{steps: c.steps})
-			err := probe.Check(t.Context(), p.endpoint)
+			err := new(probe.Prober).Check(t.Context(), p.endpoint)
 			if !errors.Is(err, probe.ErrAnswer) || errors.Is(err, probe.ErrRefused) || errors.Is(err, probe.ErrTimeout) {
 				t.Fatalf("check: %v", err)
 			}
@@ -207,18 +207,18 @@ func TestARefusedConnectionDiffersFromATimeout(t *testing.T) {
 	e := &v1.Endpoint{Service: "imap", Host: "127.0.0.1", Port: uint32(l.Addr().(*net.TCPAddr).Port)}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if err := probe.Check(ctx, e); !errors.Is(err, probe.ErrTimeout) || errors.Is(err, probe.ErrRefused) {
+	if err := new(probe.Prober).Check(ctx, e); !errors.Is(err, probe.ErrTimeout) || errors.Is(err, probe.ErrRefused) {
 		t.Fatalf("check of a server that says nothing: %v", err)
 	}
 	_ = l.Close()
-	if err := probe.Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) || errors.Is(err, probe.ErrTimeout) {
+	if err := new(probe.Prober).Check(t.Context(), e); !errors.Is(err, probe.ErrRefused) || errors.Is(err, probe.ErrTimeout) {
 		t.Fatalf("check of a closed port: %v", err)
 	}
 }
 
 func TestAServiceThatTheOperatorNamedNeedsOnlyListen(t *testing.T) {
 	p := play(t, "chat", v1.Tls_TLS_NONE, script{})
-	if err := probe.Check(t.Context(), p.endpoint); err != nil {
+	if err := new(probe.Prober).Check(t.Context(), p.endpoint); err != nil {
 		t.Fatal(err)
 	}
 	<-p.heard

@@ -61,14 +61,6 @@ func (s *Server) Queue(c queue.Config) queue.Config {
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 
-// Folder returns the config folder of a daemon with the preset postfix, and "" for others.
-func Folder(d *filev1.DaemonConfig) string {
-	if d.GetPreset() != Name {
-		return ""
-	}
-	return folderOf(d)
-}
-
 func folderOf(d *filev1.DaemonConfig) string {
 	// After `sh -c`, the word is a script.
 	if folder := hosttool.Option(d.GetProcess().GetArgv(), "-c"); filepath.IsAbs(folder) && !strings.Contains(folder, " ") {

@@ -91,7 +91,7 @@ func TestTheProbeAndDiscoverySeeWhetherExchangeIsOn(t *testing.T) {
 	for _, on := range []bool{false, true} {
 		n.manage().update("x:Exchange", program.Object{"enable": on})
 		n.manage().create("x:Action", program.Object{"@type": "ReloadSettings"})
-		if err := probe.Check(t.Context(), n.spec.Endpoints(nil)[0]); (err == nil) != on || err != nil && !errors.Is(err, probe.ErrAnswer) {
+		if err := new(probe.Prober).Check(t.Context(), n.spec.Endpoints(nil)[0]); (err == nil) != on || err != nil && !errors.Is(err, probe.ErrAnswer) {
 			t.Errorf("with enable %v, the probe returns %v", on, err)
 		}
 		offers := discover.Listener{Host: loopback.Host, Port: uint16(port), MayHaveExchange: true}.Ask()

@@ -121,7 +121,6 @@ func (l *Link) Invoke(ctx context.Context, method string, args, reply any, opts 
 	err := l.Client.Invoke(ctx, method, args, reply, append(slices.Clip(opts), grpc.Header(&header))...)
 	l.ages.notice(args, header)
 	clean(reply)
-	l.noticeMembers(reply, header)
 	return err
 }
 

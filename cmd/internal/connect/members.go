@@ -6,12 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/grpc/metadata"
-
-	"roster/client"
-	"roster/internal/slice"
 	filev1 "roster/proto/roster/file/v1"
-	v1 "roster/proto/roster/v1"
 )
 
 // knownMembers has the members that the links of a command have learned. It is safe for concurrent use.
@@ -81,24 +76,4 @@ func (l *Link) followMembers() (stop func()) {
 			l.known.keep(now)
 		}
 	}
-}
-
-// noticeMembers takes the members from an answer of a release that sends no header with them.
-func (l *Link) noticeMembers(reply any, header metadata.MD) {
-	isStale := len(header.Get(client.AgeHeader)) > 0
-	if isStale || len(header.Get(client.MembersHeader)) > 0 {
-		return
-	}
-	var members []string
-	switch reply := reply.(type) {
-	case *v1.GetStatusResponse:
-		if !reply.GetStatus().GetStale() {
-			members = slice.Map(reply.GetStatus().GetMembers(), (*v1.StatusMember).GetAddress)
-		}
-	case *v1.ListMembersResponse:
-		members = slice.Map(reply.GetMembers(), (*v1.Member).GetAddress)
-	case *v1.CreateTokenResponse:
-		members = reply.GetMembers()
-	}
-	l.known.keep(slices.Sorted(slices.Values(members)))
 }

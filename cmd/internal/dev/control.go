@@ -27,7 +27,7 @@ func (c *Cluster) control(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := registration{Network: ownNetwork(), ClusterID: first.ClusterID, Members: c.Addresses(), Mailbox: true}
+	own := registration{Network: ownNetwork(), ClusterID: first.ClusterID, Members: c.Addresses()}
 	listener, err := register(socketDir(), own)
 	if err != nil {
 		return err
@@ -41,10 +41,6 @@ func (c *Cluster) control(ctx context.Context) error {
 func serveControl(ctx context.Context, listener net.Listener, own registration, all commands) error {
 	defer unregister(listener.Addr().String())
 	mux := http.NewServeMux()
-	// The command line of the first release chooses a cluster by this answer.
-	mux.HandleFunc("GET /members", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, strings.Join(own.Members, ",")) // the caller may be gone
-	})
 	for verb, do := range all {
 		mux.HandleFunc("POST /"+verb+"/{id}", handle(do))
 	}

@@ -108,14 +108,13 @@ func TestAClusterThatHangsOrHasDiedDoesNotDisturbKill(t *testing.T) {
 }
 
 func TestOnlyTheMembersOfARunningDevHaveItsMailbox(t *testing.T) {
-	const own, released, other = "127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"
+	const own, other = "127.0.0.1:1", "127.0.0.1:3"
 	t.Setenv("TMPDIR", testloop.Dir(t))
-	runControl(t, registration{Network: ownNetwork(), ClusterID: "a", Members: []string{own}, Mailbox: true})
-	runControl(t, registration{Network: ownNetwork(), ClusterID: "b", Members: []string{released}})
+	runControl(t, registration{Network: ownNetwork(), ClusterID: "a", Members: []string{own}})
 	if !HasMailbox([]string{own}, "") || HasMailbox([]string{own}, "c") {
 		t.Error("its own member must have the mailbox, unless the cluster id differs")
 	}
-	for _, members := range [][]string{nil, {released}, {other}, {own, other}} {
+	for _, members := range [][]string{nil, {other}, {own, other}} {
 		if HasMailbox(members, "") {
 			t.Errorf("%v have the mailbox", members)
 		}

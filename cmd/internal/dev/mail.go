@@ -64,5 +64,5 @@ func hasNoStore(m *member) error {
 func HasMailbox(members []string, clusterID string) bool {
 	running := registered(socketDir())
 	socket, err := choose(running, members, clusterID)
-	return err == nil && running[socket].Mailbox && running[socket].hasAll(members)
+	return err == nil && running[socket].hasAll(members)
 }

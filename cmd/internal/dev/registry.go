@@ -27,8 +27,6 @@ type registration struct {
 	Network   string   `json:"network"`
 	ClusterID string   `json:"cluster_id"`
 	Members   []string `json:"members"`
-	// Mailbox is false up to 0.3.0, whose servers only greet.
-	Mailbox bool `json:"mailbox"`
 }
 
 // describedIn is the end of the file's name, after the name of the socket.

@@ -50,11 +50,8 @@ func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte,
 	ready := map[string]int{}
 	for _, pool := range slices.Sorted(maps.Keys(sets)) {
 		s := sets[pool]
-		if status.GetSchema() >= shortNamesSince {
-			pool = shortName(s.services, t.GetPools())
-		}
 		t.Pools = append(t.Pools, &v1.Pool{
-			Name: pool, Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
+			Name: shortName(s.services, t.GetPools()), Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
 		})
 		for _, service := range s.services {
 			ready[service] += len(s.nodes)

@@ -54,18 +54,6 @@ func TestEachSetOfServicesIsAPoolWithItsNodes(t *testing.T) {
 	}
 }
 
-// Older members would wait to change the pool of each node until it acts.
-func TestOlderMembersGetTheNamesThatTheyGaveThePools(t *testing.T) {
-	services := []string{"imap", "managesieve", "pop3"}
-	d, err := new(draft.Options).From("x", &v1.Status{Schema: 2}, []*v1.Node{observing("mail-1", services...)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if read, err := topology.Parse("draft.yaml", d); err != nil || read.GetPools()[0].GetName() != topology.PoolName(services) {
-		t.Errorf("the pools are %v: %v", read.GetPools(), err)
-	}
-}
-
 func TestWithoutANodeThatServesThereIsNothingToImport(t *testing.T) {
 	acting := observing("a")
 	acting.Mode = v1.AgentMode_AGENT_MODE_UNSPECIFIED

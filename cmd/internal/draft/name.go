@@ -9,9 +9,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// shortNamesSince is the first schema whose members let an observing node keep its slot in a pool of any name.
-const shortNamesSince = 3
-
 // longestName is the longest name of a pool that lists its services.
 const longestName = 16
 

@@ -52,7 +52,7 @@ func settleObstacle(ctx context.Context, s *v1.Status) block {
 	if why := pauseReason(s); why != nil {
 		return block{why: why}
 	}
-	return surestBlock(ctx, s, explain.Problems(s))
+	return surestBlock(ctx, s, s.GetProblems())
 }
 
 // drainObstacle returns why a draining node cannot become empty: it is down, no other node can
@@ -75,7 +75,7 @@ func drainObstacle(ctx context.Context, n *v1.Node, s *v1.Status) block {
 		return block{why: why}
 	}
 	var holding []*v1.Problem
-	moves := node.RunningQueueMove(n) != nil || slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
+	moves := node.RunningQueueMove(n) != nil || slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool {
 		return p.GetCause().GetCode() == reasons.QueueMoving && slices.Contains(p.GetSubject().GetNodes(), n.GetId())
 	})
 	if !moves { // status lists only the first queues
@@ -83,7 +83,7 @@ func drainObstacle(ctx context.Context, n *v1.Node, s *v1.Status) block {
 			holding = append(holding, &v1.Problem{Cause: queue, Wait: explain.Wait(queue)})
 		}
 	}
-	for _, p := range explain.Problems(s) {
+	for _, p := range s.GetProblems() {
 		if !holdsDrain(p.GetCause(), n, needsMove) {
 			continue
 		}

@@ -108,7 +108,9 @@ func TestADrainThatCannotEndIsNotWaitedFor(t *testing.T) {
 			"others are about to serve":     {serving, &v1.Status{}, exit.Deadline},
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			read := func(context.Context) (*v1.Node, *v1.Status, error) { return drained(c.node), c.status, nil }
+			read := func(context.Context) (*v1.Node, *v1.Status, error) {
+				return drained(c.node), withProblems(c.status), nil
+			}
 			_, err := follow.Drained(ctx, "node-3", read, ignoreProgress)
 			cancel()
 			if exit.Code(err) != c.want {

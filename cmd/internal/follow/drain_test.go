@@ -100,7 +100,7 @@ func TestALostLeaderDoesNotEndTheWaitForADrain(t *testing.T) {
 			if reads++; reads < 3 {
 				return nil, nil, status.Error(codes.Unavailable, "no leader")
 			}
-			return drained(nil), nil, nil
+			return drained(nil), withProblems(nil), nil
 		}, func(_ *v1.Status, _ []string, lastError error) {
 			if lastError != nil {
 				backoffs++

@@ -11,14 +11,30 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/follow"
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
 func at(revision uint64, settled bool, sentences ...*v1.Reason) *v1.Status {
 	return &v1.Status{Topology: &v1.StatusTopology{Revision: revision}, Settled: settled, Sentences: sentences}
+}
+
+// withProblems returns a status with the problems that a member would send for its sentences.
+func withProblems(s *v1.Status) *v1.Status {
+	if len(s.GetSentences()) == 0 || len(s.GetProblems()) > 0 {
+		return s
+	}
+	s = proto.CloneOf(s)
+	for _, r := range s.GetSentences() {
+		s.Problems = append(s.Problems, &v1.Problem{Cause: r, Subject: explain.Subject(r)})
+	}
+	explain.MarkWaits(s.GetProblems(), s.GetRollout())
+	return s
 }
 
 type step struct {
@@ -34,7 +50,7 @@ func steps(all ...step) follow.Read {
 		if len(all) > 1 {
 			all = all[1:]
 		}
-		return now.status, now.err
+		return withProblems(now.status), now.err
 	}
 }
 

@@ -66,7 +66,7 @@ func patienceFor(s *v1.Status, p *v1.Problem) time.Duration {
 }
 
 func checkFails(s *v1.Status, service string) bool {
-	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool {
 		return p.GetCause().GetCode() == reasons.ServiceCheckFails && concerns(p, service)
 	})
 }
@@ -97,7 +97,7 @@ func mayRepair(ctx context.Context, s *v1.Status, fault *v1.Problem) bool {
 		return true
 	}
 	anyService := dependsOnOthers(s, fault)
-	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool {
 		if p.GetCause().GetCode() == reasons.MoreReasons {
 			return mayHideWork(s)
 		}
@@ -119,7 +119,7 @@ func dependsOnOthers(s *v1.Status, fault *v1.Problem) bool {
 	if serviceOf(fault) == "" || fault.GetCause().GetArgs()["restarts"] != "" {
 		return true
 	}
-	return slices.ContainsFunc(explain.Problems(s), func(p *v1.Problem) bool {
+	return slices.ContainsFunc(s.GetProblems(), func(p *v1.Problem) bool {
 		elsewhere := !slices.Equal(p.GetSubject().GetNodes(), fault.GetSubject().GetNodes())
 		otherDrain := p.GetCause().GetCode() == reasons.DrainsPending && elsewhere
 		pending := otherDrain || p.GetCause().GetCode() == reasons.StartsPending

@@ -25,7 +25,7 @@ func bothEndWith(t *testing.T, want int, node func(*v1.Node), s *v1.Status) {
 		_, settled := follow.Settled(ctx, 4, steps(step{status: s}), ignoreProgress)
 		cancel()
 		ctx, cancel = context.WithTimeout(t.Context(), timeout)
-		_, empty := follow.Drained(ctx, "node-3", func(context.Context) (*v1.Node, *v1.Status, error) { return drained(node), s, nil }, ignoreProgress)
+		_, empty := follow.Drained(ctx, "node-3", func(context.Context) (*v1.Node, *v1.Status, error) { return drained(node), withProblems(s), nil }, ignoreProgress)
 		cancel()
 		if exit.Code(settled) != want || exit.Code(empty) != want {
 			t.Errorf("%v: exit codes %d and %d, not %d", reasons.Keys(s.GetSentences()), exit.Code(settled), exit.Code(empty), want)
@@ -105,7 +105,7 @@ func TestHeldMailEndsAWaitUnlessItMoves(t *testing.T) {
 func TestADrainWithoutASpareWaitsForTheNodeThatAMaintenanceBringsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := at(4, false, reasons.New(reasons.FloorShort, "service", "imap"))
-		read := func(context.Context) (*v1.Node, *v1.Status, error) { return drained(serving), s, nil }
+		read := func(context.Context) (*v1.Node, *v1.Status, error) { return drained(serving), withProblems(s), nil }
 		for phase, want := range map[v1.MaintenancePhase]int{maintenance.Working: exit.Deadline, maintenance.Done: exit.Blocked} {
 			s.Maintenance = &v1.Maintenance{State: maintenance.Running, Connected: true, Nodes: []*v1.MaintenanceNode{{Node: "node-4", Phase: phase}}}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -123,7 +123,7 @@ func TestACheckMayPassWhileItHoldsAWait(t *testing.T) {
 		for passesAfter, want := range map[time.Duration]int{30 * time.Second: exit.OK, time.Hour: exit.Blocked} {
 			began := time.Now()
 			read := func(context.Context) (*v1.Status, error) {
-				return at(4, time.Since(began) > passesAfter, about(reasons.OthersUnproven, "imap", "node-3")), nil
+				return withProblems(at(4, time.Since(began) > passesAfter, about(reasons.OthersUnproven, "imap", "node-3"))), nil
 			}
 			if _, err := follow.Settled(t.Context(), 4, read, ignoreProgress); exit.Code(err) != want {
 				t.Errorf("after %s: %v", passesAfter, err)
@@ -150,7 +150,7 @@ func TestACheckMayPassWhileAFloorHoldsAWait(t *testing.T) {
 			began := time.Now()
 			read := func(context.Context) (*v1.Status, error) {
 				passed := time.Since(began) > 30*time.Second
-				return at(4, passed, about(reasons.FloorBlocksMove, "imap", "node-3"), about(reasons.ServiceCheckFails, sick, "node-4")), nil
+				return withProblems(at(4, passed, about(reasons.FloorBlocksMove, "imap", "node-3"), about(reasons.ServiceCheckFails, sick, "node-4"))), nil
 			}
 			if _, err := follow.Settled(t.Context(), 4, read, ignoreProgress); exit.Code(err) != want {
 				t.Errorf("beside a sick %s: %v", sick, err)

@@ -100,6 +100,7 @@ func TestWhatRestrainsRosterIsDrawnAboveTheNodes(t *testing.T) {
 	s.Freezes = []*v1.Freeze{{Scope: "zone:a1", ExpireTime: timestamppb.New(fakemember.Began.Add(2 * time.Hour)), Actor: "roster://m/admin/ann", Reason: reasons.Quote("power test")}}
 	s.SafeMode = &v1.SafeMode{StartTime: timestamppb.New(fakemember.Began), SilentNodeCount: 4, RegisteredNodeCount: 10}
 	s.Sentences = []*v1.Reason{reasons.New(reasons.Frozen, "scope", "zone:a1", "until", "2026-05-04T14:00:00Z")}
+	s.Findings = fakemember.Notes(s.GetSentences()...)
 	s.Nodes[0].Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 	s.Nodes[1].Frozen = true
 	s.Nodes[2].Drained, s.Nodes[2].Cordoned = true, true

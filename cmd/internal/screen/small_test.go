@@ -27,6 +27,7 @@ func TestASmallTerminalShowsTheUnhealthyNodes(t *testing.T) {
 				down = append(down, n.GetId())
 			}
 			s.Sentences = []*v1.Reason{reasons.With(reasons.New(reasons.NodeDown, "nodes", reasons.List(down)), reasons.New(reasons.FixStartAgents, "nodes", reasons.List(down)))}
+			s.Findings = fakemember.Notes(s.GetSentences()...)
 
 			status := view.Status(view.Look{Width: 80, Lines: 24}, s, false)
 			watch := screen.Render(screen.Frame{Status: s, Events: fakemember.Events()}, screen.Size{Columns: 80, Lines: 24}, terminal.Paint{})

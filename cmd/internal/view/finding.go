@@ -13,7 +13,7 @@ import (
 // Findings fits the findings into some lines. The first one is always complete. Another one is complete only if
 // each later fault still has room for its cause and its next step. Of the notes of one kind it has only the first.
 func Findings(look Look, s *v1.Status, lines int) string {
-	all, noted := findingsOf(s), map[string]bool{}
+	all, noted := s.GetFindings(), map[string]bool{}
 	shown := slice.Filter(all, func(f *v1.Finding) bool {
 		kind := f.GetCause().GetCode() + f.GetCause().GetArgs()["warning"] // all warnings of agents share a code
 		first := !noted[kind]
@@ -82,14 +82,6 @@ func Faults(look Look, s *v1.Status) string {
 
 // isFault reports whether a finding is more than a note.
 func isFault(f *v1.Finding) bool { return len(f.GetEffects()) > 0 }
-
-// findingsOf returns the findings of a status. Older members send only sentences, which become notes.
-func findingsOf(s *v1.Status) []*v1.Finding {
-	if len(s.GetFindings()) > 0 {
-		return s.GetFindings()
-	}
-	return slice.Map(s.GetSentences(), func(r *v1.Reason) *v1.Finding { return &v1.Finding{Cause: r} })
-}
 
 // finding returns a note as a list item, and any other finding as a paragraph.
 func (l Look) finding(f *v1.Finding) string {

@@ -44,7 +44,7 @@ func Status(look Look, s *v1.Status, all bool) string {
 	statusNodes(&rest, look, s)
 	statusEndpoints(&rest, s)
 	section(&rest, statusMembers(look, s))
-	return head.String() + strings.Join(slice.Map(findingsOf(s), look.finding), "") + rest.String()
+	return head.String() + strings.Join(slice.Map(s.GetFindings(), look.finding), "") + rest.String()
 }
 
 // usualLines is the height that a status in a file or a pipe keeps to.
@@ -126,7 +126,7 @@ func statusServices(look Look, s *v1.Status) *table.Table {
 	return t
 }
 
-// Wanted returns how many nodes the pools of a service want. Older members only say how many have it.
+// Wanted returns how many nodes the pools of a service want. The status of a past moment only says how many had it.
 func Wanted(s *v1.ServiceStatus) uint32 {
 	if s != nil && s.Slots != nil {
 		return s.GetSlots()

@@ -30,6 +30,7 @@ type Member struct {
 	responses map[string][]answer
 	calls     []Call
 	hangs     map[string]bool
+	members   []string
 }
 
 // Call is one received request.
@@ -109,6 +110,23 @@ func (m *Member) Hang(method string) {
 	m.hangs[method] = true
 }
 
+// NameMembers makes each later answer name these addresses as those of all members.
+func (m *Member) NameMembers(addresses ...string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.members = addresses
+}
+
+func (m *Member) header() metadata.MD {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	header := metadata.Pairs(client.TimeHeader, strconv.FormatInt(Began.UnixMilli(), 10), client.ClusterHeader, ClusterName)
+	if len(m.members) > 0 {
+		header.Set(client.MembersHeader, strings.Join(m.members, ","))
+	}
+	return header
+}
+
 // Calls returns the received requests of a method.
 func (m *Member) Calls(method string) []Call {
 	m.mu.Lock()
@@ -154,7 +172,7 @@ func (m *Member) handle(_ any, stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(request); err != nil {
 		return err
 	}
-	_ = stream.SetHeader(metadata.Pairs(client.TimeHeader, strconv.FormatInt(Began.UnixMilli(), 10), client.ClusterHeader, ClusterName))
+	_ = stream.SetHeader(m.header())
 	if method == "SaveSnapshot" {
 		return m.pieces(stream, method, request)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -74,6 +75,7 @@ func Broken() *v1.Status {
 		reasons.New(reasons.NodeDown, "nodes", "node-2"),
 		reasons.New(reasons.FloorBroken, "service", "webdav", "ready", "0", "floor", "1"),
 	}
+	s.Findings = Notes(s.GetSentences()...)
 	s.Shortages = []*v1.Shortage{{Pool: "imap", Wanted: 2, Got: 1, Reason: reasons.New(reasons.PoolShort, "pool", "imap", "size", "2", "got", "1", "eligible", "1", "registered", "10")}}
 	s.Nodes[1].State = v1.NodeState_NODE_STATE_DOWN
 	s.Nodes[2].Cordoned = true
@@ -93,4 +95,9 @@ func Events() []*v1.Event {
 		{Index: 415, Time: at(1), Kind: "node.down", Node: "node-2", Message: reasons.New(reasons.NodeDown, "node", "node-2"), Reason: reasons.Quote("no member heard it for 10s")},
 		{Index: 410, Time: at(0), Kind: "topology.applied", Actor: "roster://example-mail/admin/local", Revision: 3, Message: reasons.Quote("topology service-specific is revision 3")},
 	}
+}
+
+// Notes returns a finding without effects for each sentence.
+func Notes(sentences ...*v1.Reason) []*v1.Finding {
+	return slice.Map(sentences, func(r *v1.Reason) *v1.Finding { return &v1.Finding{Cause: r} })
 }

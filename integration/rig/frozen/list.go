@@ -98,7 +98,7 @@ func typeOf(f protoreflect.FieldDescriptor) string {
 
 // applyPackages are the packages whose rules Apply uses.
 var applyPackages = []string{
-	"fsm", "fsm/effect", "fsm/floor", "fsm/freeze", "fsm/fence", "fsm/poolsize", "fsm/location", "fsm/topology",
+	"fsm", "fsm/effect", "fsm/floor", "fsm/freeze", "fsm/fence", "fsm/poolsize", "fsm/location", "fsm/schema", "fsm/topology",
 	"internal/evidence", "internal/maintenance", "internal/node", "internal/users/usergroup", "proto/naming",
 }
 

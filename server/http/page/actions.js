@@ -49,9 +49,9 @@ const all = {
   },
 };
 
-// planOf returns the plan with some drains. Members of the first release cannot make it.
+// planOf returns the plan with some drains. Without a topology there is none.
 async function planOf(status, drains) {
-  return status.topology && status.schema >= 2 ? (await call("TopologyService/PlanTopology", drains)).plan : null;
+  return status.topology ? (await call("TopologyService/PlanTopology", drains)).plan : null;
 }
 
 function moves(plan) {

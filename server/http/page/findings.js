@@ -7,7 +7,6 @@ const mostFaults = 3;
 const mostNotes = 4;
 
 export function findings(status) {
-  if (status.findings.length === 0) return sentences(status.sentences, mostNotes); // older members have none
   const faults = status.findings.filter(({ effects }) => effects.length > 0).map(fault);
   const notes = status.findings.filter(({ effects }) => effects.length === 0).map(note);
   return [

@@ -32,16 +32,13 @@ export function load({ status }, draw) {
   return [
     h("div", null, problem && h("p", { class: "problem", role: "alert" }, problem)),
     value && [
-      h("div", { class: "charts" }, unevenOf(value).map((one) => unevenSessions(one, true)), value.pools.map((pool) => poolLoad(value, pool, draw, status))),
+      h("div", { class: "charts" }, value.uneven.map((one) => unevenSessions(one, true)), value.pools.map((pool) => poolLoad(value, pool, draw, status))),
       h("section", { class: "dim" },
         h("p", null, value.pools.length === 0 ? "The cluster has no topology." : `The leader's history begins at ${moment(value.history_start_time)}, and has at most one day.`),
         value.nodes_without_figures.length > 0 && h("p", { class: "warn" }, `No figures from ${value.nodes_without_figures.slice(0, 20).join(", ")}.`)),
     ],
   ];
 }
-
-// An older leader sends no list.
-const unevenOf = (all) => all.uneven ?? [];
 
 // overviewLoad returns the load if the overview has something to show of it, or null.
 function overviewLoad(status, draw) {
@@ -53,7 +50,7 @@ function overviewLoad(status, draw) {
 export function overviewCharts(status, draw) {
   const value = overviewLoad(status, draw);
   return value && h("div", { class: "charts" },
-    unevenOf(value).map((one) => unevenSessions(one, false)), value.pools.filter((pool) => pool.scale).map((pool) => poolLoad(value, pool, draw)));
+    value.uneven.map((one) => unevenSessions(one, false)), value.pools.filter((pool) => pool.scale).map((pool) => poolLoad(value, pool, draw)));
 }
 
 // withSessions returns the status with the sessions that overviewCharts draws, which are newer than its own.

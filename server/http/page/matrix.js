@@ -98,7 +98,7 @@ function serviceList(status, services) {
     })));
 }
 
-// slots returns how many nodes the pools want. Older members and past moments do not say it.
+// slots returns how many nodes the pools want. Past moments do not say it.
 function slots(service) {
   return service.slots ?? service.wanted - service.stand_ins.length;
 }

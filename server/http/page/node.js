@@ -84,7 +84,7 @@ function stateOf(n, assignment, report, fault) {
   if (n.state === "down") return ["down", "bad"];
   if (assignment.wanted === "draining") return ["draining", "warn"];
   if (report?.state !== "serving" && report?.state !== "failing") return ["starting", "warn"];
-  // Older members name no faults, and the status may be a moment older than the report.
+  // The status may be a moment older than the report.
   if (!fault && (report.check_failed || report.state === "failing")) return ["sick or stopped", "bad"];
   const word = serviceWord(fault);
   if (word === "sick" || word === "does not listen") return [word, "bad"];

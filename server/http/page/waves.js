@@ -31,7 +31,7 @@ function summary(plan, changes) {
   ];
 }
 
-// timeOf says how long a plan takes. Older members give only the limit.
+// timeOf says how long a plan takes.
 export function timeOf({ expected_duration: expected, max_duration: most }) {
   return most ? `It takes ${expected ? `about ${expected}, and ` : ""}at most ${most}, unless queued mail has to wait.` : "";
 }

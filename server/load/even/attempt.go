@@ -194,12 +194,9 @@ func (a *attempt) moved(before, after spread) float64 {
 }
 
 // gained returns how many more clients a node has. Those whose logins fail try again and again, and
-// raise its figure too. So only sessions count that have stayed, if its agent says that.
+// raise its figure too. So only sessions count that have stayed.
 func (a *attempt) gained(before, after Node) float64 {
 	more := after.Sessions - before.Sessions
-	if !after.Asked {
-		return more
-	}
 	was, is := a.countsOf(before).stayed, a.countsOf(after).stayed
 	if is < was {
 		was = 0 // the agent has begun to count again
@@ -253,9 +250,7 @@ func (a *attempt) failure(g Group, s spread) *v1.Reason {
 func (a *attempt) steering(g Group, now time.Time) (all []*peerv1.NodeSteering) {
 	for _, n := range g.Nodes {
 		one := &peerv1.NodeSteering{Node: n.ID, Service: g.Service, Percent: a.percentOf(n.ID)}
-		if n.Asked {
-			one.Order = &v1.SessionOrder{Service: g.Service, Attempt: a.id, Round: a.round, IdleDuration: durationpb.New(g.Idle)}
-		}
+		one.Order = &v1.SessionOrder{Service: g.Service, Attempt: a.id, Round: a.round, IdleDuration: durationpb.New(g.Idle)}
 		if own := a.orders[n.ID]; n.Keeps == nil && now.Sub(a.began) < orderLasts {
 			one.Order.Most, one.Order.Keep = own.most, own.keep
 		}

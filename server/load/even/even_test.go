@@ -181,19 +181,14 @@ func TestEarlySuccessDoesNotPayForManyUselessEnds(t *testing.T) {
 }
 
 func TestARisingLoadIsNoSuccess(t *testing.T) {
-	for _, isNew := range []bool{true, false} {
-		w := newWorld(sticky, 400, 400, 100)
-		if !isNew { // an older agent does not count the sessions that stay
-			w.hosts[2].Asked, w.hosts[2].Keeps = false, reasons.New(reasons.AgentEndsNoSessions)
+	w := newWorld(sticky, 400, 400, 100)
+	for range 100 {
+		for i, more := range []int{4, 4, 1} {
+			w.hosts[i].open += more
 		}
-		for range 100 {
-			for i, more := range []int{4, 4, 1} {
-				w.hosts[i].open += more
-			}
-			w.step()
-		}
-		w.wantEnded(t, 1, 25)
+		w.step()
 	}
+	w.wantEnded(t, 1, 25)
 }
 
 func TestOneWrongFigureEndsFewSessions(t *testing.T) {
@@ -235,10 +230,10 @@ func TestItSaysWhyNoSessionCouldEnd(t *testing.T) {
 	w.run(time.Hour).wantRemedy(t, reasons.SessionsStopped, reasons.AgentEndsNoSessions)
 }
 
-func TestANodeThatMayEndNothingIsNotAsked(t *testing.T) {
+func TestANodeThatMayEndNothingKeepsItsSessions(t *testing.T) {
 	w := newWorld(leastSessions, 300, 300, 0)
-	w.hosts[0].Asked, w.hosts[0].Keeps = false, reasons.New(reasons.AgentEndsNoSessions)
-	if w.run(time.Hour); w.hosts[0].Progress != nil || !slices.Equal(w.sessions(), []int{300, 200, 100}) {
+	w.hosts[0].Keeps = reasons.New(reasons.AgentEndsNoSessions)
+	if w.run(time.Hour); !slices.Equal(w.sessions(), []int{300, 200, 100}) {
 		t.Errorf("sessions %v, progress %v", w.sessions(), w.hosts[0].Progress)
 	}
 	w.wantRemedy(t, reasons.SessionsStopped, reasons.AgentEndsNoSessions)

@@ -46,8 +46,7 @@ type Node struct {
 	Capacity, Sessions float64
 	// Progress is what its agent has done for its last order. It may be nil.
 	Progress *v1.SessionProgress
-	// Asked is true if its agent knows orders. Keeps says why it may end no session, or is nil.
-	Asked bool
+	// Keeps says why it may end no session, or is nil.
 	Keeps *v1.Reason
 }
 
@@ -134,10 +133,7 @@ func (c *cluster) node(n *v1.Node, name string) (counted Node, counts bool) {
 	figure := c.figures[n.GetId()][i]
 	counted = Node{
 		ID: n.GetId(), Capacity: float64(max(1, n.GetCapacity())), Sessions: figure.GetValue(), Progress: figure.GetProgress(),
-		Asked: health.KnowsSessionOrders(n), Keeps: reasons.New(reasons.AgentEndsNoSessions, "node", n.GetId(), "why", "old"),
-	}
-	if counted.Asked {
-		counted.Keeps = forbiddenByNode(n, name)
+		Keeps: forbiddenByNode(n, name),
 	}
 	return counted, counted.Sessions <= mostSessions
 }

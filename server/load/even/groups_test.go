@@ -113,11 +113,10 @@ func TestSessionsNeverMoveBetweenStores(t *testing.T) {
 	}
 }
 
-func TestOldAgentsAndNodesThatNeverStopKeepTheirSessions(t *testing.T) {
-	old := func(r *storev1.RegisterNode) { r.Capability = 4 }
+func TestNodesThatNeverStopKeepTheirSessions(t *testing.T) {
 	neverStops := func(r *storev1.RegisterNode) { r.Claims.Services[0].NeverStop = true }
-	nodes := newSite(t, old, neverStops, nil).groupsIn(0)[0].Nodes
-	if nodes[0].Asked || nodes[0].Keeps == nil || nodes[1].Keeps == nil || nodes[2].Keeps != nil {
+	nodes := newSite(t, nil, neverStops, nil).groupsIn(0)[0].Nodes
+	if nodes[0].Keeps != nil || nodes[1].Keeps == nil || nodes[2].Keeps != nil {
 		t.Errorf("%+v", nodes)
 	}
 }

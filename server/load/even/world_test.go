@@ -50,7 +50,7 @@ func newWorld(land func(*world, *host) *host, sessions ...int) *world {
 		now:   time.Unix(1_900_000_000, 0), random: rand.New(rand.NewPCG(1, 2)), land: land, verdict: map[string]v1.PlanState{},
 	}
 	for i, open := range sessions {
-		w.hosts = append(w.hosts, &host{ID: fmt.Sprint("mail-", i+1), Capacity: 100, Asked: true, open: open, percent: 100})
+		w.hosts = append(w.hosts, &host{ID: fmt.Sprint("mail-", i+1), Capacity: 100, open: open, percent: 100})
 	}
 	return w
 }

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/proto/pause"
 	peerv1 "roster/proto/roster/peer/v1"
@@ -42,7 +43,7 @@ const (
 	// tryPause limits each worker's connections while agents are connected.
 	tryPause = 50 * time.Millisecond
 	// firstSchema is the first schema that can store the result.
-	firstSchema = 2
+	firstSchema = schema.Second
 )
 
 // Watcher watches the ports of the nodes whose agents are connected to one member.

@@ -103,10 +103,14 @@ func TestTheRecoveryFileNeedsItsPassphrase(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir, authorities := t.TempDir(), s.Machine.State().Authorities()
-	if err := Recover(dir, authorities, file, "wrong horse battery", "c", "m2"); !errors.Is(err, ErrPassphrase) {
+	if _, err := OpenRecoveryFile(authorities, file, "wrong horse battery", "c"); !errors.Is(err, ErrPassphrase) {
 		t.Errorf("wrong passphrase: %v", err)
 	}
-	if err := Recover(dir, authorities, file, "correct horse battery", "c", "m2"); err != nil {
+	recovered, err := OpenRecoveryFile(authorities, file, "correct horse battery", "c")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := recovered.Write(dir, "m2", nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := identity.In(dir).CheckMember("c", "m2"); err != nil {

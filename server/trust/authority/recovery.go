@@ -50,17 +50,6 @@ func (s *Signer) Export(passphrase string) ([]byte, error) {
 	return json.MarshalIndent(file, "", "  ")
 }
 
-// Recover decrypts a recovery file for a restored member. It writes the unsealing key,
-// the member's certificate and an admin's certificate to dir. The authority stays the
-// same, so existing agents and users trust the restored member.
-func Recover(dir string, a *storev1.Authorities, content []byte, passphrase, cluster, member string, hosts ...string) error {
-	first, err := OpenRecoveryFile(a, content, passphrase, cluster)
-	if err != nil {
-		return err
-	}
-	return first.Write(dir, member, nil, hosts...)
-}
-
 // CheckRecoveryFile returns an error unless content is a recovery file of a cluster. It
 // needs no passphrase.
 func CheckRecoveryFile(content []byte, cluster string) error {

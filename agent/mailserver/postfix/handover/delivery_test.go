@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"net/smtp"
 	"net/textproto"
 	"os"
@@ -195,36 +194,6 @@ func (s *server) deliverAll() {
 		return nil
 	})
 }
-
-func TestReleasedAgentsMoveMailWithoutAComparison(t *testing.T) {
-	require.Real(t)
-	t.Parallel()
-	from, to := start(t, "smtp_tls_per_site=static:MUST"), start(t)
-	_, sender := to.open(from, &v1.QueueMove{})
-	id := from.queue("ann@far.test")
-	if err := sender.Check(t.Context(), id, false); cause(err) != TLS {
-		t.Fatal(err)
-	}
-	sender.way = releasedWay{sender.way} // the offer is now that of a released source
-	if err := sender.Hand(t.Context(), id); err != nil {
-		t.Fatal(err)
-	}
-	to.wait("deferred")
-
-	listener := must[net.Listener](t)(tls.Listen("tcp", "127.0.0.1:0", to.key.config(func(string) bool { return true })))
-	released := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"receipts": "r"}`) })}
-	defer released.Close()
-	go func() { _ = released.Serve(listener) }()
-	way := newAgentWay(from.dial, from.key, to.key.Fingerprint, listener.Addr().String())
-	defer way.close()
-	if err := way.prove(t.Context()); err != nil || way.compares() {
-		t.Errorf("a released target compares: %v, %v", way.compares(), err)
-	}
-}
-
-type releasedWay struct{ way }
-
-func (releasedWay) compares() bool { return false }
 
 // deliveriesWith reads the deliveries with Postfix's tools, for a main.cf. The next hop is hop, or the usual one.
 func deliveriesWith(ctx context.Context, dir, main, hop string, e envelope, allow allowed) (deliveries, error) {

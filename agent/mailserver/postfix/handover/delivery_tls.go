@@ -115,7 +115,7 @@ func isAboutTLS(setting string) bool { return strings.Contains(setting, "tls") }
 // TLS than the source, or fail to send it. It returns "" if there is none.
 func tlsDifference(from, to leg) string {
 	setting := func(name string) string { return from.by.Program + "_" + name }
-	if from.Security == nil || to.Security == nil { // an agent of 0.4.0 sends none
+	if from.Security == nil || to.Security == nil {
 		return unknownTLSDifference(from, to)
 	}
 	switch {

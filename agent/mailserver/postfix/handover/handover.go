@@ -43,7 +43,7 @@ type offer struct {
 	Hold bool `json:"hold"`
 	// Receipt names this attempt. It is random.
 	Receipt string `json:"receipt"`
-	// Deliveries are those of the source. Agents before 0.4.0 neither send nor read them.
+	// Deliveries are those of the source. They are nil on the way to an SMTP port, which cannot compare them.
 	Deliveries *deliveries `json:"deliveries,omitempty"`
 	// Allowed says in what they may differ from those of the target.
 	Allowed allowed `json:"allowed,omitzero"`

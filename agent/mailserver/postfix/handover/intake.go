@@ -84,7 +84,7 @@ func (in *intake) fits(ctx context.Context, o offer) error {
 	if err != nil {
 		return err
 	}
-	if err := in.settings.fitsTarget(o.envelope, routes); err != nil || o.Deliveries == nil {
+	if err := in.settings.fitsTarget(o.envelope, routes); err != nil {
 		return err
 	}
 	own, err := in.deliveries.read(ctx, o.envelope, hops, o.Allowed)

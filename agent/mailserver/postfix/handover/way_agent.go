@@ -46,7 +46,7 @@ type answer struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Receipts is the id of the target's receipts.
 	Receipts string `json:"receipts"`
-	// Compares means that the target reads offer.Deliveries.
+	// Compares is always true. A source of 0.5.0 sends offer.Deliveries only to a target that says so.
 	Compares bool `json:"compares,omitempty"`
 }
 
@@ -151,6 +151,6 @@ func (w *agentWay) took(ctx context.Context, receipt string) (bool, error) {
 
 func (w *agentWay) receiptsID() string { return w.proof.Receipts }
 
-func (w *agentWay) compares() bool { return w.proof.Compares }
+func (w *agentWay) compares() bool { return true }
 
 func (w *agentWay) close() { w.client.CloseIdleConnections() }

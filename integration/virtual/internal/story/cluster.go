@@ -28,6 +28,9 @@ const (
 	models
 )
 
+// heldSchema is the schema at which a cluster stays during an upgrade: that of the last release.
+const heldSchema = 5
+
 // mostScaled is the `max` of a pool with `scale`.
 const mostScaled = 5
 
@@ -44,12 +47,7 @@ func (d *drawing) drawCluster(seed uint64) {
 	}
 	d.Cluster = Cluster{Seed: seed, RoundTrip: pick(d, []uint32{100, 200, 200, 200}), Writes: !d.has(Restore) && d.oneIn(6), Patient: d.oneIn(20)}
 	if d.has(MaxSchema) {
-		d.Cluster.Schema = 2
-		if d.shape != scaled && d.oneIn(2) {
-			d.Cluster.Schema = 1
-		} else if d.oneIn(2) {
-			d.Cluster.Schema = 3 + uint32(seed%2)
-		}
+		d.Cluster.Schema = heldSchema
 	}
 	d.policy = policy{drainDelay: pick(d, []time.Duration{0, 5, 5, 5, 6, 8}) * time.Second}
 	if d.has(Approve) || d.has(Join) && d.oneIn(2) || d.oneIn(10) {
@@ -159,9 +157,7 @@ func (d *drawing) addTopology(canary bool) string {
 	if canary {
 		t.Policy.Rollout = &v1.RolloutPolicy{Canary: 1, Bake: durationpb.New(d.seconds(20, 70)), OnFail: pick(d, []v1.OnFail{v1.OnFail_ON_FAIL_PAUSE, v1.OnFail_ON_FAIL_REVERT})}
 	}
-	if d.Cluster.Schema != 1 || len(d.Topologies) > 0 {
-		t.Dns = &v1.Dns{Zone: Zone, Ttl: durationpb.New(2 * time.Second)}
-	}
+	t.Dns = &v1.Dns{Zone: Zone, Ttl: durationpb.New(2 * time.Second)}
 	if d.Cluster.Schema == 0 {
 		t.Dns.Records = []*v1.DnsRecord{{Name: "_acme-challenge.imap", Type: "CNAME", Value: t.GetName() + ".acme.test."}}
 	}

@@ -9,31 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	"roster/client/identity"
 	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
 	"roster/server/trust/authority"
 )
 
-// The tests in this file do steps of scripts that were written for 0.1.0.
-
-func TestAJoinTakesTheOutputOfTokenCreateInEveryFormat(t *testing.T) {
-	require.Real(t)
-	t.Parallel()
-	c := startOwnCluster(t)
-	for _, format := range []string{"table", "json", "yaml"} {
-		out := c.admin("token", "create", "agent", "-o", format)
-		for _, argument := range []string{out, "-"} {
-			sh := &shell{in: strings.NewReader(out)}
-			if token, err := sh.parseToken(argument, identity.Agent); err != nil || token.Cluster != "c" {
-				t.Errorf("%s, as %.1s: %v", format, argument, err)
-			}
-		}
-	}
-}
+// The tests in this file do steps of scripts that set up hosts.
 
 func TestAJoinCanBeRepeatedAfterARotation(t *testing.T) {
 	require.Real(t)

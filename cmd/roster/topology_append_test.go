@@ -1,7 +1,6 @@
 package main
 
 import (
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -38,24 +37,5 @@ func TestScriptsMayAppendToAPreset(t *testing.T) {
 	}
 	if _, err := topology.Parse("preset.yaml", []byte(preset+"  - {name: jmap, flor: 1}\n")); err == nil {
 		t.Error("a mistaken entry is accepted")
-	}
-}
-
-func TestAPresetIsAppliedUnderEverySchema(t *testing.T) {
-	t.Parallel()
-	for _, schema := range []uint32{1, 2} {
-		c := &ownCluster{t: t, dir: t.TempDir()}
-		c.first = c.newMember("m1")
-		c.first.maxSchema = schema
-		c.ok(c.first.with("init", "--cluster", "c", "--own-authority")...)
-		c.start(c.first)
-		c.until("the cluster has its schema", func() bool { return c.first.member.State().Cluster().GetSchema() == schema })
-		file := writeFile(t, filepath.Join(c.dir, "mail.yaml"), c.ok("topology", "preset", "unified", "--nodes", "1"))
-		c.admin("topology", "apply", "-f", file, "--yes", "--allow-shortage")
-		c.admin("topology", "diff", "-f", file, "--detailed-exitcode")
-		idle := slices.ContainsFunc(c.first.member.State().Effective().GetServices(), func(s *v1.Service) bool { return s.GetDrainIdle() != nil })
-		if idle != (schema == 2) {
-			t.Errorf("schema %d: drain_idle is set: %v", schema, idle)
-		}
 	}
 }
