@@ -86,7 +86,7 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	until("roster node get mail-1")
 	sh("roster node get mail-1", "north", "a1", "disk=fast")
 	sh("mv /bin/kill /srv; systemctl reload roster-agent; mv /srv/kill /bin")
-	until("test $(roster node get mail-1 | grep -c ' serving ') -ge 5")
+	until("test $(roster node get mail-1 | grep -c ' ready ') -ge 5")
 	sh("roster topology import -f /srv/all.yaml; roster topology apply -f /srv/all.yaml --yes; roster node activate mail-1")
 	until("grep -r adopted /var/lib/roster/agent/daemons/dovecot")
 	until("test -s /var/lib/roster/agent/dovecot-users.conf")

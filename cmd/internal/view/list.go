@@ -30,7 +30,7 @@ func Assignments(look Look, nodes []*v1.NodeAssignments) string {
 			if slices.Contains(node.GetReady(), a.GetService()) {
 				ready = table.Paint(look.Paint.Good, "yes")
 			}
-			t.Row(node.GetNode(), word.List(slice.Map(same, (*v1.Assignment).GetService)), look.ready(wantedState(a)), ready, word.Or(a.GetPool()),
+			t.Row(node.GetNode(), word.List(slice.Map(same, (*v1.Assignment).GetService)), readyWord(wantedState(a)), ready, word.Or(a.GetPool()),
 				word.Time(a.GetChangeTime()), a.GetRevision(), reasons.Text(a.GetReason()))
 		}
 	}
@@ -64,7 +64,7 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 		if endpoint.GetTls() != v1.Tls_TLS_NONE {
 			tls = word.Of(endpoint.GetTls())
 		}
-		state := endpointState(look, endpoint, silent[endpoint.GetNode()])
+		state := endpointState(endpoint, silent[endpoint.GetNode()])
 		if endpoint.GetVerdict() == v1.Verdict_VERDICT_READY && !endpoint.GetGetsClients() {
 			state += ", gets no clients"
 		}
@@ -77,11 +77,8 @@ func Endpoints(look Look, endpoints []*v1.Endpoint, silent map[string]*v1.Node) 
 }
 
 // endpointState returns the state of an endpoint. down is its node if that is down, or nil.
-func endpointState(look Look, endpoint *v1.Endpoint, down *v1.Node) string {
-	if look.inPipe() {
-		return endpointStateInPipe(endpoint, down)
-	}
-	// An endpoint has no verdict while it drains, and from older members.
+func endpointState(endpoint *v1.Endpoint, down *v1.Node) string {
+	// An endpoint has no verdict while it drains.
 	state := cmp.Or(health.WordOfVerdict(endpoint.GetVerdict()), endpointStates[endpoint.GetState()], word.None)
 	if down != nil {
 		state += " since " + word.Time(down.GetStateChangeTime())

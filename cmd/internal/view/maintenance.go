@@ -83,7 +83,7 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	t := look.table("NODE", "PHASE", "SINCE", "DETAIL")
 	firstWith := map[string]string{}
 	for _, e := range m.GetNodes() {
-		phase := table.Paint(nil, phaseWords(look, e.GetPhase()))
+		phase := table.Paint(nil, phaseWords(e.GetPhase()))
 		if e.GetFailure() != nil {
 			phase = table.Paint(look.Paint.Warn, "failed")
 		}
@@ -122,13 +122,12 @@ func WithDownNodes(m *v1.Maintenance, s *v1.Status) *v1.Maintenance {
 	return m
 }
 
-// phaseWords returns a phase in the words of [MaintenanceStep]. A pipe gets its name, which scripts search for.
-func phaseWords(look Look, phase v1.MaintenancePhase) string {
-	switch {
-	case look.inPipe():
-	case phase == maintenance.Pending:
+// phaseWords returns a phase in the words of [MaintenanceStep].
+func phaseWords(phase v1.MaintenancePhase) string {
+	switch phase {
+	case maintenance.Pending:
 		return waitsForItsTurn
-	case phase == maintenance.Baking:
+	case maintenance.Baking:
 		return "must stay ready"
 	}
 	return word.Of(phase)

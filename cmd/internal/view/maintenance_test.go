@@ -34,8 +34,8 @@ func TestAPersonReadsOneNameForEachState(t *testing.T) {
 			reasons.Text(reasons.New(reasons.ServiceOnNode, "service", "imap", "node", "mail-1", "wanted", "serving", "state", "serving"))
 	}
 	terminal, pipe := screens(Look{Width: 100}), screens(Look{})
-	for name, scriptsSearchIt := range map[string]bool{"baking": true, "pending": true, "serving": true, "local": false} {
-		if strings.Contains(terminal, name) || strings.Contains(pipe, name) != scriptsSearchIt {
+	for _, name := range []string{"baking", "pending", "serving", "local"} {
+		if strings.Contains(terminal+pipe, name) {
 			t.Errorf("%q: a terminal has\n%s\nand a pipe\n%s", name, terminal, pipe)
 		}
 	}

@@ -37,11 +37,7 @@ func memberRole[M member](look Look, m M, all []M) table.Styled {
 		role, style = "joining, no vote yet", look.Paint.Warn
 	}
 	if m.GetState() == v1.MemberState_MEMBER_STATE_SILENT {
-		fault := word.NoAnswer(m.GetSilentDuration())
-		if look.inPipe() {
-			fault = noAnswerInPipe(m.GetSilentDuration())
-		}
-		return table.Paint(look.Paint.Warn, role+", "+fault)
+		return table.Paint(look.Paint.Warn, role+", "+word.NoAnswer(m.GetSilentDuration()))
 	}
 	if m.GetState() == v1.MemberState_MEMBER_STATE_BEHIND {
 		return table.Paint(look.Paint.Warn, role+", behind")

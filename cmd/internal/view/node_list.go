@@ -18,8 +18,8 @@ func Nodes(look Look, nodes []*v1.Node) string {
 	t := look.table("NODE", "REGION", "ZONE", "STATE", "SINCE", ">CAPACITY", ">GENERATION", "VERSION", "SERVICES")
 	for _, node := range slices.SortedStableFunc(slices.Values(nodes), byID) {
 		t.Row(node.GetId(), word.Or(node.GetRegion()), word.Or(node.GetZone()),
-			nodeState(look, node.GetState(), nodeNotes(look, node)), word.Time(node.GetStateChangeTime()),
-			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(look, node))
+			nodeState(look, node.GetState(), nodeNotes(node)), word.Time(node.GetStateChangeTime()),
+			fmt.Sprint(node.GetCapacity()), node.GetGeneration(), word.Or(node.GetAgentVersion()), assigned(node))
 	}
 	if !look.inPipe() {
 		t.Drop("GENERATION") // only scripts need it, and they count the columns
@@ -31,15 +31,11 @@ func Nodes(look Look, nodes []*v1.Node) string {
 func byID(a, b *v1.Node) int { return placement.Compare(a.GetId(), b.GetId()) }
 
 // nodeNotes returns the special conditions of a node, one word or phrase each.
-func nodeNotes(look Look, n *v1.Node) (notes []string) {
+func nodeNotes(n *v1.Node) (notes []string) {
 	settings := n.GetSettings()
 	notes = conditions(node.Drained(n), settings.GetDrain() != nil, settings.GetCordoned(), n.GetMode())
 	if n.GetHostFreeze() != "" {
-		frozen := "frozen"
-		if look.inPipe() {
-			frozen = frozenInPipe
-		}
-		notes = append(notes, frozen)
+		notes = append(notes, "frozen")
 	}
 	if n.GetAhead() != nil {
 		notes = append(notes, "ahead")
@@ -50,35 +46,32 @@ func nodeNotes(look Look, n *v1.Node) (notes []string) {
 	return notes
 }
 
-func assigned(look Look, node *v1.Node) string {
+func assigned(node *v1.Node) string {
 	var services namesByText
 	for _, a := range node.GetAssignments() {
-		services.add(strings.Join(serviceNotes(look, node, a), ", "), a.GetService())
+		services.add(strings.Join(serviceNotes(node, a), ", "), a.GetService())
 	}
 	return services.line()
 }
 
 // serviceNotes returns the special conditions of a service. The reports of a node that is down are old.
-func serviceNotes(look Look, n *v1.Node, a *v1.Assignment) (notes []string) {
+func serviceNotes(n *v1.Node, a *v1.Assignment) (notes []string) {
 	if a.GetWanted() == v1.Wanted_WANTED_DRAINING {
 		return []string{"draining"}
 	}
 	if a.GetStandIn() {
-		notes = append(notes, standInWord(look, n, a))
+		notes = append(notes, standInWord(n, a))
 	}
 	is := health.Of(n, a.GetService())
 	if !node.Live(n) || is.Outlook == health.Good {
 		return notes
 	}
-	if look.inPipe() {
-		return append(notes, faultInPipe(is))
-	}
 	return append(notes, is.Word())
 }
 
-// standInWord returns the note of an assignment that has the stand-in flag. A pipe keeps the released word.
-func standInWord(look Look, n *v1.Node, a *v1.Assignment) string {
-	if explain.StandsIn(n, a) || look.inPipe() {
+// standInWord returns the note of an assignment that has the stand-in flag.
+func standInWord(n *v1.Node, a *v1.Assignment) string {
+	if explain.StandsIn(n, a) {
 		return "stand-in"
 	}
 	return "no slot"

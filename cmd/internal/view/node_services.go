@@ -43,9 +43,9 @@ func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 		claim := node.Claim(n, name)
 		wanted := word.Of(a.GetWanted())
 		if a.GetStandIn() {
-			wanted += ", " + standInWord(look, n, a)
+			wanted += ", " + standInWord(n, a)
 		}
-		t.Row(name, look.ready(wanted), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), look.ready(reported(r))),
+		t.Row(name, readyWord(wanted), word.Or(a.GetPool()), table.Paint(look.StateStyle(r.GetState()), readyWord(reported(r))),
 			optional(r.Sessions), optional(r.QueuedMessages), driverText(claim), word.List(slice.Map(claim.GetEndpoints(), Address)), detail(r))
 	}
 	if !look.inPipe() {
@@ -58,10 +58,9 @@ func serviceReports(out *strings.Builder, look Look, n *v1.Node) {
 	details.writeItems(out, look, "")
 }
 
-// ready gives the state "serving" at the start of a cell the name that people read. A pipe keeps the name that
-// scripts search for.
-func (l Look) ready(cell string) string {
-	if rest, isServing := strings.CutPrefix(cell, "serving"); isServing && !l.inPipe() {
+// readyWord gives the state "serving" at the start of a cell the name that people read.
+func readyWord(cell string) string {
+	if rest, isServing := strings.CutPrefix(cell, "serving"); isServing {
 		return reasons.WordReady + rest
 	}
 	return cell

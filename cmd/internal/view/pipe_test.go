@@ -111,7 +111,7 @@ func TestAPlanHasItsBasisAtTheStartOfALine(t *testing.T) {
 	}
 }
 
-func TestOnlyAPipeGetsTheReleasedWordsOfAList(t *testing.T) {
+func TestAPipeGetsTheWordsOfATerminal(t *testing.T) {
 	endpoint := func(state v1.EndpointState, verdict v1.Verdict, down map[string]*v1.Node) func(Look) string {
 		return func(l Look) string {
 			return Endpoints(l, []*v1.Endpoint{{Service: "imap", Node: "mail-1", State: state, Verdict: verdict}}, down)
@@ -126,21 +126,20 @@ func TestOnlyAPipeGetsTheReleasedWordsOfAList(t *testing.T) {
 	}
 	lost := &v1.Member{Id: "1", Voter: true, State: v1.MemberState_MEMBER_STATE_SILENT}
 	for _, c := range []struct {
-		draw             func(Look) string
-		pipe, onTerminal string
+		draw func(Look) string
+		want string
 	}{
-		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_SICK, nil), "not ready, sick", reasons.WordSick},
-		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_GONE, nil), "not ready, gone", reasons.WordStopped},
-		{endpoint(v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.Verdict_VERDICT_SILENT, down), "unknown, no report since", reasons.WordDown + " since"},
-		{func(l Look) string { return Nodes(l, []*v1.Node{frozen}) }, "frozen by its host", "frozen"},
-		{func(l Look) string { return Nodes(l, []*v1.Node{stopped}) }, "grade gone", reasons.WordStopped},
-		{func(l Look) string { return Members(l, []*v1.Member{lost}) }, "follower, silent", "follower, no answer"},
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_SICK, nil), reasons.WordSick},
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_NOT_READY, v1.Verdict_VERDICT_GONE, nil), reasons.WordStopped},
+		{endpoint(v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.Verdict_VERDICT_SILENT, down), reasons.WordDown + " since"},
+		{func(l Look) string { return Nodes(l, []*v1.Node{frozen}) }, "frozen"},
+		{func(l Look) string { return Nodes(l, []*v1.Node{stopped}) }, reasons.WordStopped},
+		{func(l Look) string { return Members(l, []*v1.Member{lost}) }, "follower, no answer"},
 	} {
-		if got := c.draw(Look{}); !strings.Contains(got, c.pipe) {
-			t.Errorf("a pipe lacks %q:\n%s", c.pipe, got)
-		}
-		if got := c.draw(Look{Width: 200}); !strings.Contains(got, c.onTerminal) || strings.Contains(got, c.pipe) {
-			t.Errorf("a terminal needs %q, and not %q:\n%s", c.onTerminal, c.pipe, got)
+		for _, look := range []Look{{}, {Width: 200}} {
+			if got := c.draw(look); !strings.Contains(got, c.want) {
+				t.Errorf("with %d columns, %q is missing:\n%s", look.Width, c.want, got)
+			}
 		}
 	}
 }
