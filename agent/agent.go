@@ -43,15 +43,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Capability tells members which features this agent has. Each feature that members must
-// not ask of older agents raises it by one. Agents of the first release send none.
-//
-//	1: the agent sends its capability, and ignores unknown fields in its cached set.
-//	2: the agent reports the members on its host.
-//	3: the agent knows drain_idle.
-//	4: the agent reports signals, checks spares, and follows a refusal for a check that has never passed.
-//	   It also knows keep_queue, and compares transports in the move of a queue.
-//	5: the agent knows allow_other_tls and allow_other_transport in the move of a queue, and follows a SessionOrder.
+// Capability tells members which features this agent has. Raise it by one for each feature that members
+// must not ask of the agents of the last release. 5 is that of 0.5.0, and members refuse a lower one.
 const Capability = 5
 
 // firstProbeWait limits how long the first session waits for the first probes. A

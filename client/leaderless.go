@@ -13,7 +13,7 @@ import (
 
 // LeaderHealthService is the name of a service in gRPC health checks. A member answers
 // SERVING while it leads, or hears and reaches its leader, and is not catching up. Otherwise it
-// answers NOT_SERVING. Members of 0.1.0 and 0.2.0 answer with the error NOT_FOUND.
+// answers NOT_SERVING.
 const LeaderHealthService = "roster.leader"
 
 // A member that is cut off from the others keeps its watches open, and has no changes to

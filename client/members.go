@@ -17,7 +17,7 @@ import (
 // FollowMembers. Until then it calls only the members of its Config, so a program can still ask one member.
 
 // MembersHeader is the response header with the API addresses of all members, separated by commas. A member
-// sends it only while its state is current. Members of 0.4.0 and before do not send it.
+// sends it only while its state is current.
 const MembersHeader = "roster-members"
 
 const (

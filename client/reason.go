@@ -31,7 +31,6 @@ const (
 func Reason(err error) string { return errorInfo(err).GetReason() }
 
 // Arguments returns the arguments of that reason, such as the node that was not found.
-// Members up to 0.4.0 send none.
 func Arguments(err error) map[string]string { return errorInfo(err).GetMetadata() }
 
 // errorInfo returns the details that a member has added to an error, or nil.

@@ -1,7 +1,7 @@
 package client
 
 // AgeHeader is the response header of a stale answer. It says how many seconds ago the member's state was
-// last known to be current. Members of 0.4.0 and before do not send it.
+// last known to be current.
 const AgeHeader = "roster-age"
 
 // UnknownAge is the value of AgeHeader from a member whose state is still empty.

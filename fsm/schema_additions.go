@@ -25,7 +25,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.NodeStateChange.closed_services":  {schema: schema.Second},
 	"roster.v1.ServiceReport.port_closed":              {schema: schema.Second},
 	"roster.v1.NodeClaims.balancer_address":            {schema: schema.Second},
-	"roster.v1.Service.drain_idle":                     {schema: schema.Second}, // older agents drain without it
+	"roster.v1.Service.drain_idle":                     {schema: schema.Second},
 	"roster.v1.Assignment.drain_idle":                  {schema: schema.Second},
 	"roster.v1.Node.host_members":                      {schema: schema.Second},
 	"roster.v1.ServiceReport.refuses_clients":          {schema: schema.Second},

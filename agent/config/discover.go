@@ -98,7 +98,7 @@ func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []
 	return missing, nil
 }
 
-// formatDiscovered returns the text of a config. Scripts for 0.1.0 append their own daemons to it.
+// formatDiscovered returns the text of a config. A script may append its own list of daemons to it.
 func formatDiscovered(config *filev1.AgentConfig) string {
 	return strictyaml.MarkGenerated(string(strictyaml.Format(config)), "daemons")
 }

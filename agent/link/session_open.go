@@ -21,7 +21,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// open opens a session with a member. Agents of 0.1.0 used the proxy in https_proxy. So an
+// open opens a session with a member. Some hosts reach their members only through https_proxy. So an
 // agent tries that proxy too, until it has once reached a member directly.
 func (l *Link) open(ctx context.Context, address string) (*session, error) {
 	s, err := l.openWith(ctx, address, grpc.WithNoProxy())

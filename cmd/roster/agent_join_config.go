@@ -54,7 +54,7 @@ func (j *agentJoin) checkAgainstConfig() error {
 		flag = "--label"
 	case !edits && len(f.Balancers) > 0 && !slices.Equal(f.Balancers, config.Balancer.GetAllow()):
 		flag = "--balancer"
-	// Released versions ignore the next two flags, so scripts may give them.
+	// A script that repeats its join may give the next two flags again.
 	case edits && f.Node != "" && f.Node != config.Node:
 		flag = "--node"
 	case edits && slices.ContainsFunc(f.Hosts, isUnused):
@@ -82,7 +82,7 @@ func hasEndpointAt(config agent.Config, host string) bool {
 const firstAnswerWithin = 15 * time.Second
 
 // writeDiscovered writes a new config.
-// Scripts for 0.1.0 answer no questions, even if they run on a terminal. So if neither a flag
+// A script answers no questions, even if it runs on a terminal. So if neither a flag
 // nor an answer describes the host, the config has only the daemons that are known completely.
 // With needsAnswers, a missing answer is an error instead.
 func writeDiscovered(ctx context.Context, sh *shell, flags *discoverFlags, path string, needsAnswers bool) error {

@@ -51,14 +51,11 @@ const (
 	// These are checked only for nodes on which a service or a check has failed.
 	FailsHere
 	FailedLately
-	// MayNotSend means that receivers would refuse the node's mail. Released codes keep their
-	// values, so a new one belongs here.
+	// MayNotSend means that receivers would refuse the node's mail.
 	MayNotSend
 	// NoUserGuard means that a pool has `users`, and the node would open those of other nodes.
 	NoUserGuard
 	last = NoUserGuard
-	// Last is the greatest code of release 0.2.0.
-	Last = FailedLately
 )
 
 // BuiltinLabels are the labels that rules read even if the topology does not name them.

@@ -148,7 +148,7 @@ func TestEachNodeConditionIsAboutStateOrAgent(t *testing.T) {
 }
 
 func TestEachCodeHasOneCheckOfItsKind(t *testing.T) {
-	for code := Yes + 1; code <= Last; code++ {
+	for code := Yes + 1; code <= FailedLately; code++ {
 		c := conditions[code]
 		ok := c.ofRecord == nil && (c.ofNode == nil) != (c.ofService == nil)
 		if code >= Drained && code < Frozen {

@@ -31,7 +31,7 @@ type preference struct {
 
 // preferences has the rules in order, the most important one first. A new rule needs one
 // entry here, and its text in package reasons. docs/reference/placement.md lists the main rules.
-// If the bits of all rules do not fit, arrange panics. The length of solver.Cost is released.
+// If the bits of all rules do not fit, arrange panics.
 //
 // A rollout must not make another choice cheaper than its own target. So a rule may only
 // depend on facts that moves do not change, or count the work that is left, such as starts.

@@ -105,7 +105,7 @@ func (f *facts) keepLast(hold health.Hold, t *task) *refusal {
 		return &refusal{why: reasons.New(reasons.FloorBlocksMove, "action", enum.Word(v1.Action_ACTION_DRAIN), "service", t.service, "node", t.host.GetId(),
 			"ready", "1", "floor", "1", "part", "store="+store)}
 	}
-	// The drains of older releases do not say whether they accept an outage.
+	// A stored drain may not say whether they accept an outage.
 	drain := t.host.GetSettings().GetDrain()
 	if drain == nil || drain.AllowStop == nil || drain.GetAllowStop() {
 		return nil

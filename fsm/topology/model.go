@@ -55,7 +55,7 @@ func Model(t *v1.Topology) string {
 }
 
 // isReducedPreset reports whether the pools are those of a model, without the services that none of them has.
-// It tries only one model, so that similar pools that an operator wrote stay mixed, as in released versions.
+// It tries only one model, so that similar pools that an operator wrote stay mixed.
 func isReducedPreset(model string, pools []*v1.Pool) bool {
 	b, err := templateOf(model)
 	if err != nil {

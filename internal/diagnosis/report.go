@@ -6,7 +6,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// A report has two fields for a text. One has the whole sentence, which released members and scripts read.
+// A report has two fields for a text. One has the whole sentence, which Apply and scripts read.
 // The other has its parts.
 
 // Fields returns the values of those two fields. A sentence that cannot be misread needs no parts.
@@ -23,7 +23,7 @@ const Longest = 512
 // Stored is like Fields, for one line that members store whole.
 func (t Text) Stored() (string, *v1.Diagnosis) { return t.Line(Longest).Fields() }
 
-// Read returns the text in two such fields. It also reads the sentences of released agents, which have no parts.
+// Read returns the text in two such fields. It also reads a sentence without parts, as stored reports have.
 func Read(whole string, parts *v1.Diagnosis) Text {
 	if whole == "" {
 		return Text{}

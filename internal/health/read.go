@@ -10,7 +10,8 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// This file derives signals from several fields of a report, such as those that released agents send.
+// This file derives signals from several fields of a report, such as its flags. Stored and shortened
+// reports have only those.
 
 func readHeard(s subject) reading {
 	r := reading{value: True, since: s.node.GetStateChangeTime(), temporary: true}

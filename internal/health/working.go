@@ -16,7 +16,7 @@ func Working(n *v1.Node, service string) bool { return node.CountsForFloor(n, se
 // Runs reports whether a service has ended its start and answers, whatever its health.
 func Runs(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING }
 
-// Flags has the released fields of a report that say whether a service is ready or lost. Caches compare it.
+// Flags has the fields of a report that say whether a service is ready or lost. Caches compare it.
 type Flags struct {
 	state                                     v1.ServiceState
 	checkFailed, failedLong, gone, portClosed bool

@@ -65,7 +65,7 @@ func Closed(n *v1.Node, service string) bool {
 	if r.GetState() != v1.ServiceState_SERVICE_STATE_FAILING {
 		return r.GetState() != v1.ServiceState_SERVICE_STATE_SERVING
 	}
-	// Agents before 0.3.0 do not say `gone`. A start that is retried or never worked shows it too.
+	// Stored reports may lack `gone`. A start that is retried or never worked shows it too.
 	return r.GetGone() || r.GetPortClosed() || r.GetRetryTime() != nil || !WasReady(n, service)
 }
 

@@ -50,7 +50,7 @@ func (b *Backend) followNodes(nodes nodesByPort, last map[string]uint16) {
 	}
 }
 
-// These match the lines of a listener in the built-in formats of all releases.
+// These match the lines of a listener in the files that any release has written in a built-in format.
 var (
 	portLine    = regexp.MustCompile(`^\s+(?:bind|listen) \S+:(\d+)`)
 	backendLine = regexp.MustCompile(`^\s+(?:default_backend|proxy_pass) ([^\s;]+)`)

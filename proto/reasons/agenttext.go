@@ -28,8 +28,8 @@ var checkPrefixes = regexp.MustCompile(`^(check: )?(the daemon does not work: )?
 // CheckMessage returns the error of a check without the words that only say that it has failed.
 func CheckMessage(text string) string { return checkPrefixes.ReplaceAllString(text, "") }
 
-// cutMessage returns the cause and the fixes of a text that another program has written. Released agents send
-// no parts, so their sentences are divided here.
+// cutMessage returns the cause and the fixes of a text that another program has written. Stored and shortened
+// reports have no parts, so their sentences are divided here.
 func cutMessage(r *v1.Reason) (cause string, fixes []string) {
 	if args := r.GetArgs(); r.GetCode() == Quoted && args["cause"] != "" {
 		if args["fix"] == "" {

@@ -12,8 +12,8 @@ const (
 )
 
 // MarkGenerated puts comments around a key at the left margin, and its value. Read then lets
-// the rest of the file override that key. Use it for a key that an earlier release did not write
-// to a file, since scripts for that release append their own lines.
+// the rest of the file override that key. Use it for a key that scripts may
+// append to a generated file.
 func MarkGenerated(text, key string) string {
 	lines := strings.Split(text, "\n")
 	from, to := linesOf(lines, key, 0)
@@ -62,7 +62,7 @@ func findGenerated(s source) (g generated, found bool) {
 	return generated{key: key, lastLine: to, rest: source{name: s.name, text: strings.Join(lines, "\n")}}, true
 }
 
-// isOverridden reports whether a file was written for a release that did not generate the key:
+// isOverridden reports whether a script has added its own lines for the key:
 // the rest has the key too, or appended lines fit only the rest. A fault in the generated lines
 // is an operator's mistake, which must not remove them.
 func (g generated) isOverridden(whole, rest *File) bool {

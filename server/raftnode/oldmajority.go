@@ -36,7 +36,7 @@ func refuseIfOldMajorityAnswers(cluster *v1.Cluster, old []*v1.Member, ready int
 		case !told && m.GetVoter():
 			voters = len(old) + ready
 		case !told:
-			voters, also = 1, "; a member of an older version does not say who has a vote, so it may be the only voter"
+			voters, also = 1, "; a member did not say who has a vote, so it may be the only voter"
 		}
 		answering, group = append(answering, fmt.Sprintf("%s at %s", cmp.Or(m.GetName(), m.GetId()), m.GetRaftAddress())), min(group, voters)
 	}

@@ -13,7 +13,7 @@ import (
 // still runs. The answer is one word: votesWord and the number of voters in the member's
 // group, or 0 if the member itself has no vote. With TLS, the word is the negotiated
 // protocol of the handshake, since a restore may have no certificate. Without TLS, it is a
-// line after the greeting. Programs of the first release do not answer.
+// line after the greeting.
 
 const (
 	votesWord = "roster-votes-"
@@ -69,5 +69,5 @@ func (n *Node) withVotes(server *tls.Config) *tls.Config {
 
 // sendVotes answers on a connection whose greeting is done.
 func (n *Node) sendVotes(conn net.Conn) {
-	_ = withDeadline(conn, handshakeWait, func() error { return writeLine(conn, n.votes()) }) // older programs do not wait for it
+	_ = withDeadline(conn, handshakeWait, func() error { return writeLine(conn, n.votes()) }) // the caller may be gone
 }

@@ -54,7 +54,7 @@ func sanitize(m *v1.SessionRequest) error {
 }
 
 // shortened returns the two fields of a text for one line of at most so many bytes. It adds no parts, since
-// they could make the message of a released agent too large.
+// they could make a message too large that the agent has just shortened.
 func shortened(whole string, parts *v1.Diagnosis, most int) (string, *v1.Diagnosis) {
 	text := diagnosis.Read(whole, parts).Line(most)
 	if parts == nil {

@@ -28,7 +28,7 @@ type credentials struct {
 	Config string
 	// Changed is the modification time of the password file.
 	Changed time.Time
-	// Sum is a hash of the password. The files of 0.1.0 and 0.2.0 lack it.
+	// Sum is a hash of the password. A stored file may lack it.
 	Sum string
 }
 

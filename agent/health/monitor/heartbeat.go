@@ -77,7 +77,7 @@ func (m *Monitor) Begin(set *v1.AssignmentSet, restarts []string, serial uint64)
 func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	newFailure := ack.GetFailedChecks() > 0 && m.ack.GetFailedChecks() == 0 // older members send no time
+	newFailure := ack.GetFailedChecks() > 0 && m.ack.GetFailedChecks() == 0
 	workEnded := m.ack.GetDrained() && !ack.GetDrained()
 	m.ack, m.acked = ack, time.Now()
 	// After a restore, a new time may be older than the last one.

@@ -89,7 +89,7 @@ func (c *daemonCheck) recall(was Saved) {
 	config := c.cfg.Fingerprint
 	if was.Check.Config == config {
 		c.result, c.passesAsSpare = was.Check, was.PassesAsSpare
-	} else if c.state.Err != nil { // a released agent has stored it only in the files of the check
+	} else if c.state.Err != nil { // the agent's folder may have it only in the files of the check
 		c.result = c.result.After(report.ValueOf(c.state), c.state.Err, time.Now())
 		c.result.Failure = "" // a spare may have been repaired long ago, and an upgrade must not lower its grade
 	}

@@ -64,8 +64,8 @@ func finishTexts(r *v1.ServiceReport) {
 	r.Detail, r.Diagnosis = diagnosis.Detail(r).Line(maxDetail).Fields()
 }
 
-// Fit returns a heartbeat that is not too large for what older agents did not send. It leaves out the parts of
-// texts and the details of signals first, and then the signals. Members read the flags then, as for an older agent.
+// Fit returns a heartbeat that members do not refuse for its size. It leaves out the parts of texts
+// and the details of signals first, and then the signals. Members then read only the flags.
 func Fit(h *v1.Heartbeat) *v1.Heartbeat {
 	if proto.Size(h) <= maxHeartbeat {
 		return h

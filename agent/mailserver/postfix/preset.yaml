@@ -5,7 +5,7 @@
 # to active, and back to deferred, so that one is read first and last. Files without the x
 # bit are not whole yet. Some installations have no folder hold.
 change_mode: gate
-# The agent has the check. Released Go programs may rely on the section.
+# The agent has the check. A config that LoadConfig returns always has this section.
 check: {}
 systemd:
   unit: postfix@-.service

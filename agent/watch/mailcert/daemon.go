@@ -92,7 +92,7 @@ func (d Daemon) inSettings(ctx context.Context, endpoints []*v1.Endpoint) (all [
 	return d.remembered(all, nil)
 }
 
-// record is the content of RecordFile. Agents of 0.3.0 know only the first certificate.
+// record is the content of RecordFile. Stored files have the first certificate at their top level.
 type record struct {
 	Files
 	Others []Files `json:",omitempty"`

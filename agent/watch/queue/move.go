@@ -192,7 +192,7 @@ func (m *move) judge(l listing) v1.QueueMoveState {
 	p := m.progress
 	m.explain(m.answer)
 	if inARow(&m.stuck, p.GetLeft() > 0 && p.GetLeft() <= staying(p.GetStays())) {
-		// Command lines and members of 0.2.0 show only this text.
+		// Events and status show only this text.
 		causes := slice.Map(p.GetStays(), (*v1.QueueStay).GetCause)
 		m.explain(diagnosis.Sprintf("%s cannot move unchanged (%s)", english.Count(p.GetLeft(), "message"), strings.Join(slices.Compact(causes), ", ")))
 		return failed

@@ -83,7 +83,7 @@ func (s State) counts(summary *v1.QueueSummary) bool {
 // Keeper looks after one queue.
 type Keeper struct {
 	c Config
-	// changing is true while the daemon's settings may be those of a move by an agent of 0.2.0.
+	// changing is true while the daemon's settings may still have what an interrupted move has left there.
 	changing atomic.Bool
 
 	mu    sync.Mutex

@@ -38,7 +38,7 @@ var seriesPattern = regexp.MustCompile(`^(\d+)\.\d+`)
 
 // Series returns the name of the versions that may share a store with this one. Before 1.0, they
 // have the same first two numbers, and from then on the same first number. The name is that of
-// the first such version, as in the permits of Roster 0.2.0.
+// the first such version, since stored permits have that form.
 func Series(version string) string {
 	switch found := seriesPattern.FindStringSubmatch(version); {
 	case found == nil:

@@ -65,7 +65,7 @@ func withoutOutput(field, text string, fixes []string, note string) string {
 }
 
 // fixesInOutput returns the parts of outputs that look like advice. Members cannot tell them from the advice
-// of an older agent, and repeat them in other texts, without the words before the output.
+// in a report without parts, and repeat them in other texts, without the words before the output.
 func fixesInOutput(m proto.Message) (fixes []string) {
 	Each(m, func(_, text string) {
 		for _, fix := range strings.Split(text[outputStart(text):], beforeFix)[1:] {

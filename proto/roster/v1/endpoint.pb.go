@@ -270,8 +270,8 @@ type Endpoint struct {
 	ProxyProtocol ProxyProtocol `protobuf:"varint,8,opt,name=proxy_protocol,json=proxyProtocol,proto3,enum=roster.v1.ProxyProtocol" json:"proxy_protocol,omitempty"`
 	// Computed for each answer, never stored.
 	Verdict Verdict `protobuf:"varint,9,opt,name=verdict,proto3,enum=roster.v1.Verdict" json:"verdict,omitempty"`
-	// Send new connections to it. Only EndpointService sets it, and members
-	// before 0.3.0 do not.
+	// Send new connections to it. Only EndpointService
+	// sets it.
 	GetsClients   *bool `protobuf:"varint,10,opt,name=gets_clients,json=getsClients,proto3,oneof" json:"gets_clients,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -919,7 +919,7 @@ type Node struct {
 	// Empty if it was not renamed.
 	RenamedTo string `protobuf:"bytes,31,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
 	// Says which features the agent has. An agent has all features of lower
-	// numbers. 0: an agent of the first release, or the cluster has schema 1.
+	// numbers. Members refuse an agent below 5, which is that of 0.5.0.
 	AgentCapability uint32 `protobuf:"varint,32,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
 	// Ids of the members on the node's host, sorted. Agents report them from
 	// capability 2.

@@ -910,8 +910,8 @@ type MoveQueueRequest struct {
 	// Needed only if several daemons of the node have messages.
 	Daemon string `protobuf:"bytes,4,opt,name=daemon,proto3" json:"daemon,omitempty"`
 	// Leave held messages on the node. Otherwise they move, and the target holds
-	// them. Their hold ends with an agent of 0.2.0, with schema 2, and as a command
-	// `move_queue` decides.
+	// them. With a command `move_queue`, that command decides whether their
+	// hold ends.
 	KeepHeld bool `protobuf:"varint,5,opt,name=keep_held,json=keepHeld,proto3" json:"keep_held,omitempty"`
 	// End the hold of the messages that move, so that the target delivers them.
 	ReleaseHeld bool `protobuf:"varint,6,opt,name=release_held,json=releaseHeld,proto3" json:"release_held,omitempty"`

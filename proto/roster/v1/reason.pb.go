@@ -99,8 +99,8 @@ func (x *Reason) GetText() string {
 }
 
 // Diagnosis has the parts of a text in an agent's report. That text is the cause,
-// then `; fix: ` and the fix, if there is one. Agents up to 0.3.0 send only the
-// text. Later ones may do so if it has no fix.
+// then `; fix: ` and the fix, if there is one. A report may have only the text,
+// for example if it has no fix.
 type Diagnosis struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What is wrong. It may quote a daemon or a remote server.

@@ -11,7 +11,7 @@ func pathOf(method *protogen.Method) string {
 	return fmt.Sprintf("/%s/%s", method.Parent.Desc.FullName(), method.Desc.Name())
 }
 
-// operationOf describes one call. Its id is the one that releases had, since generators name
+// operationOf describes one call. Its id must not change, since generators name
 // their functions by it.
 func operationOf(method *protogen.Method) object {
 	service := method.Parent.Desc.Name()

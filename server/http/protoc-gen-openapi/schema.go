@@ -14,7 +14,7 @@ import (
 
 const schemaPrefix = "#/components/schemas/"
 
-// nameOf returns the name of a schema. It is the one that releases had, since generators name
+// nameOf returns the name of a schema. It must not change, since generators name
 // their types by it.
 func nameOf(d protoreflect.Descriptor) string {
 	if d.FullName() == "roster.v1.Status" {

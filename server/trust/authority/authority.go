@@ -183,8 +183,8 @@ func certify(a *storev1.Authorities, unsealKey []byte, r Request, begin, earlies
 }
 
 // crossCertificate returns the certificate that the issuer has from its predecessor, or nil. It
-// is signed again while the predecessor is there, because OpenSSL refuses those that members of
-// 0.1.0 and 0.2.0 store.
+// is signed again while the predecessor is there, because the stored one may have a form that
+// OpenSSL refuses.
 func crossCertificate(a *storev1.Authorities, issuer *identity.Authority, unsealKey []byte) ([]byte, error) {
 	if a.GetIssuer() == 0 {
 		return a.GetAuthorities()[0].GetCrossCertificate(), nil

@@ -35,7 +35,7 @@ type database struct {
 
 func (db database) findsAway() bool { return strings.HasPrefix(db.Name, awayPrefix) }
 
-// isNewer reports whether the include of Roster 0.3.0 may lack a database.
+// isNewer reports whether a database may be missing from the include that a running Dovecot has loaded.
 func (db database) isNewer() bool { return db.findsAway() || db.Name == "roster-end" }
 
 // databases returns Roster's passdbs and userdbs. None of them can accept a login, or open a user, that

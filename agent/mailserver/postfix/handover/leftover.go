@@ -17,8 +17,8 @@ import (
 	"roster/proto/atomicfile"
 )
 
-// An agent of 0.2.0 moved a queue with a transport of this name, and with marked lines in main.cf
-// and master.cf. They are still there if it was killed during a move.
+// Postfix's files may still have a transport of this name, and marked lines in main.cf and master.cf.
+// An agent of 0.2.0 left them there if it was killed during a move. They stay harmful until they are removed.
 const (
 	oldTransport  = "roster-move"
 	oldBlockBegin = "\n# BEGIN roster queue move: Roster's agent removes these lines when the move ends.\n"

@@ -183,8 +183,8 @@ class Endpoint(google.protobuf.message.Message):
     """Computed for each answer, never stored."""
 
     gets_clients: builtins.bool
-    """Send new connections to it. Only EndpointService sets it, and members
-    before 0.3.0 do not.
+    """Send new connections to it. Only EndpointService
+    sets it.
     """
 
     def __init__(self,

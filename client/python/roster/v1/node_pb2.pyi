@@ -643,7 +643,7 @@ class Node(google.protobuf.message.Message):
 
     agent_capability: builtins.int
     """Says which features the agent has. An agent has all features of lower
-    numbers. 0: an agent of the first release, or the cluster has schema 1.
+    numbers. Members refuse an agent below 5, which is that of 0.5.0.
     """
 
     @property

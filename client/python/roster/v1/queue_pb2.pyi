@@ -457,8 +457,8 @@ class MoveQueueRequest(google.protobuf.message.Message):
 
     keep_held: builtins.bool
     """Leave held messages on the node. Otherwise they move, and the target holds
-    them. Their hold ends with an agent of 0.2.0, with schema 2, and as a command
-    `move_queue` decides.
+    them. With a command `move_queue`, that command decides whether their
+    hold ends.
     """
 
     release_held: builtins.bool

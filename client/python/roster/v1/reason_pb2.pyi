@@ -61,8 +61,8 @@ global___Reason = Reason
 
 class Diagnosis(google.protobuf.message.Message):
     """Diagnosis has the parts of a text in an agent's report. That text is the cause,
-    then `; fix: ` and the fix, if there is one. Agents up to 0.3.0 send only the
-    text. Later ones may do so if it has no fix.
+    then `; fix: ` and the fix, if there is one. A report may have only the text,
+    for example if it has no fix.
     """
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     CAUSE_FIELD_NUMBER: builtins.int
