@@ -151,7 +151,7 @@ func TestOnlyAPoolWithScaleGetsWeightsAndNamesNodesWithoutFigures(t *testing.T) 
 			}
 			pause.For(t.Context(), 20*time.Second)
 			answer, err := v1.NewClusterServiceClient(c).GetStatus(g.within(), &v1.GetStatusRequest{})
-			named := slices.ContainsFunc(answer.GetStatus().GetSentences(), func(r *v1.Reason) bool { return r.GetCode() == reasons.NoFigures })
+			named := slices.ContainsFunc(answer.GetStatus().GetSentences(), func(r *v1.Reason) bool { return r.GetCode() == reasons.MetricMissing })
 			scales := size != "count: 3"
 			if err != nil || named != scales || (full.ack.Load().GetWeights()["imap"] == 20) != scales || empty.ack.Load().GetWeights() != nil {
 				t.Errorf("with %s: %v, %v; weights %v and %v", size, answer.GetStatus().GetSentences(), err, full.ack.Load(), empty.ack.Load())

@@ -10,10 +10,11 @@ import (
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
+	"roster/internal/release"
 	"roster/proto/reasons"
 )
 
-func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
+func TestAnAgentOfTheLastReleaseWaitsForALateSecondary(t *testing.T) {
 	require.Slow(t)
 	network, inside := netns.Enter(t)
 	if !inside {
@@ -21,7 +22,7 @@ func TestReleasedAgentsWaitForALateSecondary(t *testing.T) {
 	}
 	c, servers := cluster.New(t, cluster.Options{Host: netns.Hub}), nameserver.Prepare(t, nameserver.Knot)
 	servers.Open(c.Members[2], 2) // the leader has no DNS port
-	addresses, versions := network.Addresses(3), []string{"0.1.0", "0.2.0"}
+	addresses, versions := network.Addresses(3), []string{release.Newest().Version}
 	for i, address := range addresses {
 		node := cluster.Node{ID: fmt.Sprint("node-", i), Region: "eu", Zone: "eu1", Host: address, Services: []cluster.Service{{Name: "imap", Port: imapPort}}}
 		if i < len(versions) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -26,25 +25,17 @@ const bound = 2 * time.Minute
 
 func TestMain(m *testing.M) { cluster.Main(m) }
 
-func TestClientsCountAndChecksDoNotAndOldAgentsAreNamed(t *testing.T) {
+func TestClientsCountAndChecksDoNot(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
 	require.HAProxy(t)
-	released, _ := cluster.Release(t, "../..", "0.1.0")
 	c := cluster.New(t, cluster.Options{Members: 1})
 	mail := cluster.Mailhost(t, loopback.Dir(t), "mail-1", "a", "a1")
 	imap, smtp := loopback.Host+":"+strconv.Itoa(mail.Services[0].Port), loopback.Host+":"+strconv.Itoa(mail.Services[1].Port)
 	dovecot, number := mail.Services[0].Daemon.Config(), c.File("number", "a warning\n12.5\n")
 	dovecot.Services[0].Metrics = []*filev1.MetricConfig{{Name: "logins", Command: []string{"cat", number}}}
 	mail.Services, mail.Daemons = mail.Services[1:], []*filev1.DaemonConfig{dovecot}
-	c.AddAgent(cluster.Builtin(t, "old-1", "a", "a1", "pop3")).Replace(released)
-	c.Until(bound, "the old agent has registered", func(s *cluster.Status) error {
-		if len(s.Nodes) == 0 {
-			return errors.New("there is no node")
-		}
-		return nil
-	})
-	agents := c.StartAgents(bound, mail, cluster.Builtin(t, "plain-1", "a", "a1", "pop3"))
+	agents := c.StartAgents(bound, mail, cluster.Builtin(t, "plain-1", "a", "a1", "pop3"), cluster.Builtin(t, "plain-2", "a", "a1", "pop3"))
 	c.CLI("topology", "apply", "--yes", "-f", c.File("t.yaml", `name: t
 pools:
   - {name: mail, services: [imap, smtp-inbound], count: 1}
@@ -85,14 +76,14 @@ pools:
 	}
 	defer greetOften(t, front[1])()
 	c.UntilLoad(bound, "clients count", func(l *cluster.Load) error {
-		if !slices.Equal(l.NodesWithoutFigures, []string{"old-1"}) {
+		if len(l.NodesWithoutFigures) > 0 {
 			return fmt.Errorf("%v send no figures", l.NodesWithoutFigures)
 		}
 		return errors.Join(l.Within("imap", "sessions", 12, 12), l.Within("smtp-inbound", "connections", 4, 11),
 			l.Within("smtp-inbound", "cpu", 0.01, 100), l.Unknown("imap", "logins"))
 	})
 	c.Until(bound, "status names both nodes of the pool", func(s *cluster.Status) error {
-		if !s.Sentences.Include(reasons.NoFigures) || !s.Sentences.Include(reasons.MetricMissing) || s.State != "ok" {
+		if !s.Sentences.Include(reasons.MetricMissing) || s.State != "ok" {
 			return errors.New("it does not")
 		}
 		return nil

@@ -37,8 +37,8 @@ func start(t *testing.T) (*cluster.Cluster, []*cluster.Agent) {
 	return c, agents
 }
 
-// The pages with the script for a webhook: the manual's, and that of release 0.4.0.
-const recipe, releasedRecipe = "../../docs/operate/monitoring.md", "testdata/recipe-0.4.0.txt"
+// recipe is the page with the script for a webhook.
+const recipe = "../../docs/operate/monitoring.md"
 
 // startRecipe runs the script of a page as a viewer, and returns a function that ends it.
 func startRecipe(t *testing.T, c *cluster.Cluster, path, dir, webhook string, env ...string) (stop func()) {

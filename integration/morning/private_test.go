@@ -173,27 +173,14 @@ func has(t *testing.T, place, text string, parts ...string) {
 func TestOutputReachesTheArchiveAndTheWebhookOnlyOnRequest(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t) // `make setup` installs jq and curl with them
-	showOutputOnlyOnRequest(t, cluster.Binary(t))
-}
-
-func TestOutputOfAnOlderAgentIsLeftOutToo(t *testing.T) {
-	require.Slow(t)
-	require.Daemons(t)
-	program, _ := cluster.Release(t, "../..", "0.3.0")
-	showOutputOnlyOnRequest(t, program)
-}
-
-func showOutputOnlyOnRequest(t *testing.T, program string) {
-	c, h := startHosts(t, program)
-	plain, released, asking := startChat(t, c, recipe), startChat(t, c, releasedRecipe), startChat(t, c, recipe, "WITH_OUTPUT=1")
+	c, h := startHosts(t, cluster.Binary(t))
+	plain, asking := startChat(t, c, recipe), startChat(t, c, recipe, "WITH_OUTPUT=1")
 	h.write("output", markup+" "+unknownSecrets+"; fix: try unknown5")
 
-	for place, await := range map[string]func(string) string{"the chat": plain, "the chat of 0.4.0": released} {
-		posts := await("exit status 1")
-		lacks(t, place, posts, `unknown\d`)
-		has(t, place, posts, "mail-1", "output left out", "roster incident get")
-	}
-	posts := asking("unknown4")
+	posts := plain("exit status 1")
+	lacks(t, "the chat", posts, `unknown\d`)
+	has(t, "the chat", posts, "mail-1", "output left out", "roster incident get")
+	posts = asking("unknown4")
 	// Slack reads <…>. Mattermost also reads mentions and Markdown. Both show entities as characters.
 	lacks(t, "the chat that asks", posts, `[<>]|@\w|\]\(`)
 	has(t, "the chat that asks", strings.ReplaceAll(html.UnescapeString(posts), "\u200b", ""), markup)

@@ -12,6 +12,7 @@ import (
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/outage"
 	"roster/integration/rig/platform"
+	"roster/internal/release"
 	"roster/proto/pause"
 )
 
@@ -22,18 +23,18 @@ func TestBenchIdleAgent(t *testing.T) {
 	if os.Getenv("ROSTER_BENCH_ROOM") == "" {
 		// The test's own namespace does not show the machine's limit of pids.
 		t.Setenv("ROSTER_BENCH_ROOM", strconv.Itoa(roomForProcesses(t)))
-		released, _ := cluster.Release(t, "../..", "0.3.0")
+		released, _ := cluster.Release(t, "../..", release.Newest().Version)
 		t.Setenv("ROSTER_BENCH_RELEASE", released)
 	}
 	for _, sessions := range sizes {
-		for _, agent := range []string{"acts", "0.3.0", "observes"} {
+		for _, agent := range []string{"acts", "released", "observes"} {
 			t.Run(fmt.Sprint(sessions, "-", agent), func(t *testing.T) {
 				p := boot(t, platform.Options{Hosts: 1})
 				if p == nil {
 					return
 				}
 				h := p.Hosts[0]
-				if agent == "0.3.0" {
+				if agent == "released" {
 					h.Agent.Program = os.Getenv("ROSTER_BENCH_RELEASE")
 				}
 				processes := min(sessions/2, must(strconv.Atoi(os.Getenv("ROSTER_BENCH_ROOM"))))

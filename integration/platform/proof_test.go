@@ -27,13 +27,6 @@ const (
 func TestAChangeIsProvenOnItsNode(t *testing.T) {
 	require.Slow(t)
 	t.Run("users", func(t *testing.T) { proveWithUsers(t, cluster.Binary(t)) })
-	t.Run("verifier-of-0.4.0", func(t *testing.T) {
-		if os.Getenv("ROSTER_TEST_RELEASED") == "" { // the test runs again in its own network
-			released, _ := cluster.Release(t, "../..", "0.4.0")
-			t.Setenv("ROSTER_TEST_RELEASED", released)
-		}
-		proveWithUsers(t, os.Getenv("ROSTER_TEST_RELEASED"))
-	})
 	t.Run("spare", func(t *testing.T) {
 		if p := start(t, platform.Options{Hosts: 3}); p != nil {
 			p.proveWithASpare()

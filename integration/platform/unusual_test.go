@@ -14,6 +14,7 @@ import (
 	"roster/integration/rig/require"
 	"roster/integration/rig/testcert"
 	"roster/internal/health/checkpart"
+	"roster/internal/release"
 )
 
 // keepsMailAndOldName keeps the mail of one customer for ETRN, and the certificate of a former one.
@@ -26,22 +27,14 @@ local_name former.test {
 END
 doveadm reload`
 
-// addOwnCheck gives Dovecot a check of the operator, which replaced that of the preset in 0.3.0.
+// addOwnCheck gives Dovecot a check of the operator.
 const addOwnCheck = `sed -i -E 's/^( *)- preset: dovecot.*/&\n\1  check: {command: [\/bin\/true]}/' /etc/roster/agent.yaml`
 
 func TestAPlatformWithUnusualSettingsStaysOKWhileItsAgentsAreUpgraded(t *testing.T) {
 	require.Slow(t)
-	upgradeUnusualPlatform(t, "0.3.0")
-}
-
-func TestAPlatformOf040WithUnusualSettingsStaysOKWhileItsAgentsAreUpgraded(t *testing.T) {
-	require.Slow(t)
-	upgradeUnusualPlatform(t, "0.4.0")
-}
-
-func upgradeUnusualPlatform(t *testing.T, release string) {
+	version := release.Newest().Version
 	if os.Getenv("ROSTER_TEST_RELEASED") == "" {
-		released, _ := cluster.Release(t, "../..", release)
+		released, _ := cluster.Release(t, "../..", version)
 		t.Setenv("ROSTER_TEST_RELEASED", released)
 	}
 	p := boot(t, platform.Options{})
@@ -64,7 +57,7 @@ func upgradeUnusualPlatform(t *testing.T, release string) {
 		h.Agent.Start()
 		cluster.Until(t, platform.Bound, "the new agent reports", func() error {
 			node := p.CLI("node", "get", h.Name, "-o", "json").String()
-			isOld := strings.Contains(node, `"agent_version": "`+release+`"`)
+			isOld := strings.Contains(node, `"agent_version": "`+version+`"`)
 			return unless(!isOld && strings.Contains(node, checkpart.StoreRead), "it has the old version, or names no part")
 		})
 		cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)

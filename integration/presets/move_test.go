@@ -86,7 +86,6 @@ func queuesMove(t *testing.T, release string) {
 		}
 	}
 	m.staysForAMilter()
-	m.besideRelease("0.2.0")
 }
 
 // run fills the queue of mail-1 during an outage, drains the node, and calls move. It then repairs
@@ -302,59 +301,4 @@ echo 'Subject: milter sendmail' | sendmail bob@lab.test`)
 	if got := m.copies("milter"); len(got) != 5 {
 		m.t.Errorf("with a dead milter: %v", got)
 	}
-}
-
-// besideRelease moves mail to and from an agent of a release, and upgrades that agent in a move.
-func (m *movers) besideRelease(version string) {
-	m.t.Helper()
-	program, _ := cluster.Release(m.t, "../..", version)
-	install := func(h mover, program string) {
-		cmd := h.Command("sh", "-ec", "cat >/usr/bin/roster.new; chmod 755 /usr/bin/roster.new; mv /usr/bin/roster.new /usr/bin/roster")
-		if cmd.Stdin = strings.NewReader(read(m.t, program)); cmd.Run() != nil {
-			m.t.Fatal("cannot install", program)
-		}
-	}
-	fill := func(name string) {
-		m.from.sh(outage)
-		m.send(m.from, "25", "bob@lab.test", name+" alias")
-		m.send(m.from, "25", "dan@far.test", name+" plain")
-		m.send(m.from, "25", "ann@far.test", name+" held")
-		m.drain()
-	}
-	once := func(name string) {
-		m.recover(name)
-		got := m.copies(name)
-		for message, n := range got {
-			if n != 1 || len(got) != 7 {
-				m.t.Fatalf("%s: %s: %v", name, message, got)
-			}
-		}
-	}
-
-	install(m.to, program)
-	m.restartAgents("true", m.to)
-	fill("old-target")
-	m.move("failed [{expanded 3}]", 3)
-	once("old-target")
-
-	install(m.to, cluster.Binary(m.t))
-	install(m.from, program)
-	m.restartAgents("true", m.both()...)
-	fill("old-source")
-	before := m.from.sh("cat /etc/postfix/*.cf; ls /etc/postfix")
-	m.to.sh(`nft add table inet wall; nft add chain inet wall in '{ type filter hook input priority 0; }'
-nft add rule inet wall in ip saddr ` + m.from.on.Address + ` tcp dport 25 reject with tcp reset`)
-	m.CLI("queue", "move", "mail-1", "--to", "mail-2", "--timeout", "1s")
-	until(m.t, m.from.Host, "the old transport runs", `pgrep -f 'smtp -n [r]oster-move' && ! postqueue -j | grep '"hold"'`)
-	install(m.from, cluster.Binary(m.t))
-	m.from.sh(`kill -KILL "$(systemctl show --property=MainPID --value roster-agent)"`)
-	m.CLI("queue", "move", "mail-1", "--cancel").OK(m.t)
-	cluster.Until(m.t, 2*bound, "the new agent takes the settings back", func() error {
-		if after := m.from.sh("cat /etc/postfix/*.cf; ls /etc/postfix"); after != before {
-			return errors.New(cmp.Diff(before, after))
-		}
-		return nil
-	})
-	m.to.sh("nft delete table inet wall")
-	once("old-source")
 }

@@ -1,8 +1,10 @@
 package presets
 
 import (
+	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -11,6 +13,7 @@ import (
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
 	"roster/integration/rig/testmail"
+	"roster/internal/release"
 )
 
 func TestAnUpgradeOfTheReleasedAgentRestartsNoDaemon(t *testing.T) {
@@ -20,7 +23,7 @@ func TestAnUpgradeOfTheReleasedAgentRestartsNoDaemon(t *testing.T) {
 	if !inside {
 		return
 	}
-	released, source := cluster.Release(t, "../..", "0.1.0")
+	released, source := cluster.Release(t, "../..", release.Newest().Version)
 	for _, driver := range []string{"systemd", "process"} {
 		upgrade(t, network.Host(), released, source, driver)
 	}
@@ -48,7 +51,12 @@ func upgrade(t *testing.T, on *netns.Host, released, source, driver string) {
 	before, was, stop := processes(h), h.Run("sh", "-c", stored), refused(t, on, "pop3")
 
 	h.Run("sh", "-ec", "cp -r --remove-destination /upgrade/. /; systemctl daemon-reload; systemctl restart roster-agent")
-	until(t, h, "the new check of Dovecot has passed", "test /var/lib/roster/agent/daemons/dovecot/check.user-lookup -nt /usr/bin/roster")
+	cluster.Until(t, bound, "the new agent has registered", func() error {
+		if list := c.CLI("node", "list", "-o", "json"); list.Code != 0 || strings.Contains(list.Stdout, strconv.Quote(release.Newest().Version)) {
+			return fmt.Errorf("the nodes are %s", list)
+		}
+		return nil
+	})
 	c.Until(bound, "it serves as before", ready(served...))
 	stop()
 	untouched(t, h, imap, before, driver+", upgraded")

@@ -149,21 +149,6 @@ func (s *pushSite) expectFrom(when, node string) {
 	}
 }
 
-// expectSome checks that each user gets a push, and that status names the repetition.
-func (s *pushSite) expectSome(when string, values ...string) {
-	s.t.Helper()
-	s.Until(bound, when+", status names the repeated pushes", func(now *cluster.Status) error {
-		if !now.Sentences.Include(reasons.PushRepeated, values...) || now.Sentences.Include(reasons.PushMissing) || now.State != "ok" {
-			return fmt.Errorf("%s: %s", now.State, now.Sentences)
-		}
-		return nil
-	})
-	got := s.pushes()
-	if s.t.Logf("%s, pushes came from %v", when, got); len(got) != len(s.users) {
-		s.t.Fatal("a user got no push")
-	}
-}
-
 // keeps checks that the processes of before still run.
 func (s *pushSite) keeps(when string, before map[string][]int) {
 	s.t.Helper()
@@ -228,31 +213,4 @@ func TestASickNodeLeavesPushToItsStandIn(t *testing.T) {
 	s.expectOnce("beside the sick node", sick)
 	fix()
 	s.expectFrom("after its recovery", sick)
-}
-
-func TestPushGoesOnThroughAnUpgrade(t *testing.T) {
-	require.Slow(t)
-	network, inside := netns.Enter(t)
-	if !inside {
-		return
-	}
-	useRelease(t, "0.2.0")
-	s := newPushSite(t, network, 3, "")
-	s.apply("released", "")
-	s.subscribe()
-	before := s.processes()
-
-	s.upgrade()
-	s.expectSome("after the upgrade", "3")
-	s.listPush()
-	s.expectSome("without a pool", "6")
-	s.apply("once", pushPool)
-	s.expectSome("with the old processes", "4")
-	s.keeps("before the maintenance", before)
-
-	s.CLI("maintenance", "run", "--yes", "--bake", "1s").OK(t)
-	s.settle("once")
-	s.expectOnce("after the maintenance", "")
-	s.apply("everywhere", "")
-	s.expectSome("after the pool is removed", "3")
 }

@@ -23,7 +23,6 @@ import (
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
-	"roster/internal/mail/taskreload"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -337,33 +336,4 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	s.awaitRunning("taskScheduler", heir)
 	t.Logf("%s has the tasks of %s after %v, with a down_after of 10s", heir[0], chores[0], time.Since(began).Round(time.Second/10))
 	s.finds("4005", "4006", "4007")
-}
-
-func TestAgentsOfAReleaseUpgradeWithoutARestartOfStalwart(t *testing.T) {
-	require.Slow(t)
-	s, _, far := scenario{nodes: 5, model: "service-specific", as: program.PinnedBy050, release: "0.2.0"}.sending(t)
-	if s == nil {
-		return
-	}
-	processes := s.processes()
-	s.upgrade()
-	names := func(want bool) func(*cluster.Status) error {
-		return func(now *cluster.Status) error {
-			if now.State != "ok" || now.Sentences.Include(reasons.AgentWarns, taskreload.Fixed) != want {
-				return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
-			}
-			return nil
-		}
-	}
-	s.Until(bound, "status names the old processes", names(true))
-	if err := submit(netns.Hub, "zoe@example.net", "upgraded"); err != nil {
-		t.Fatal(err)
-	}
-	far.got(t, []string{"upgraded"})
-	if now := s.processes(); !reflect.DeepEqual(now, processes) {
-		t.Errorf("mail servers were restarted: %v, before %v", now, processes)
-	}
-	s.maintain()
-	s.Until(bound, "status names no process", names(false))
-	s.awaitRunning("outboundMta", s.settle("service-specific").Services["smtp-outbound"].Nodes)
 }

@@ -19,14 +19,14 @@ import (
 	"roster/integration/rig/program"
 	"roster/integration/rig/require"
 	"roster/internal/health/checkpart"
+	"roster/internal/release"
 	"roster/internal/slice"
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// thisBuild is set while the cluster runs another program. It renders HAProxy's file then, since
-// releases write no stats socket.
+// thisBuild is set while the cluster runs another program. It renders HAProxy's file then.
 var thisBuild string
 
 // useRelease makes members and agents run a release. Its process must run no other test.
@@ -105,22 +105,12 @@ func addReader(now program.Settings) error {
 	return errors.Join(err, err2)
 }
 
-// The agents of 0.3.0 wrote nothing to a Stalwart of another driver, so its login may lack the permissions.
-func TestAClusterOf030StaysOKThroughAnUpgrade(t *testing.T) {
+// The login of one node may not write what the checks write. ROSTER_CALM says for how much longer status is watched.
+func TestAClusterOfTheLastReleaseStaysOKThroughAnUpgrade(t *testing.T) {
 	require.Long(t)
-	staysOKThroughAnUpgrade(t, "0.3.0")
-}
-
-func TestAClusterOf040StaysOKThroughAnUpgrade(t *testing.T) {
-	require.Long(t)
-	staysOKThroughAnUpgrade(t, "0.4.0")
-}
-
-// ROSTER_CALM says for how much longer status is watched.
-func staysOKThroughAnUpgrade(t *testing.T, release string) {
 	const onlyReads = "node-4"
 	s, _ := scenario{
-		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: program.PinnedBy050, release: release, users: users(4), noRetries: true,
+		nodes: 4, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: program.PinnedBy050, release: release.Newest().Version, users: users(4), noRetries: true,
 		drivers: []string{"stalwart", "stalwart", "exec", "external"}, settings: addReader,
 		node: func(n *cluster.Node) {
 			if n.ID == onlyReads {

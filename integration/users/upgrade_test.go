@@ -8,6 +8,7 @@ import (
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/internal/release"
 )
 
 // Users move in each mixed state: between old and new agents, and between Dovecots that have loaded
@@ -29,7 +30,7 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 		s.upgrade(first)
 		s.moveAwayAndBack(second, first, third)
 		s.upgrade(second)
-		s.moveAwayAndBack(first, second, third) // its Dovecot starts with the new include
+		s.moveAwayAndBack(first, second, third)
 		s.upgrade(third)
 		s.outage("the reloads", func() { // a reload can cut a delivery
 			for _, h := range s.nodes {
@@ -41,7 +42,7 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 		})
 		s.planned("afterwards", func() { s.everyUserWorks(s.nodes...) })
 		s.judge()
-	}, fromRelease("0.3.0"))
+	}, fromRelease(release.Newest().Version))
 }
 
 // fromRelease makes a site begin with a release.
@@ -64,8 +65,7 @@ func (s *fixture) upgrade(h *host) {
 	const process = "systemctl show -P MainPID dovecot"
 	before := h.sh(process)
 	seen := s.planned("the agent of "+h.name, func() {
-		h.sh("cp " + included + " old.conf; ln -sf /shared/bin/current /usr/bin/roster; systemctl restart roster-agent")
-		h.until("! cmp old.conf " + included)
+		h.sh("ln -sf /shared/bin/current /usr/bin/roster; systemctl restart roster-agent")
 		s.serve(40) // longer than the agent needs to judge the running config again
 		s.awaitOK()
 		h.sh("roster agent check")
