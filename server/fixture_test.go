@@ -22,6 +22,7 @@ import (
 	"roster/integration/rig/wire"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
+	"roster/server/session"
 )
 
 func TestMain(m *testing.M) { await.NoLeaks(m) }
@@ -321,7 +322,7 @@ func (g *group) session(as string, r *testMember, node string) (v1.AgentService_
 		return nil, err
 	}
 	_ = stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: &v1.Hello{
-		Node: node, Instance: "i-" + node, Claims: &v1.NodeClaims{Region: "a", Zone: "a1", Services: []*v1.ServiceClaim{{Name: "imap"}}},
+		Node: node, Instance: "i-" + node, Capability: session.LeastCapability, Claims: &v1.NodeClaims{Region: "a", Zone: "a1", Services: []*v1.ServiceClaim{{Name: "imap"}}},
 	}}}) // a failed Send returns only io.EOF; Recv returns the reason
 	first, err := stream.Recv()
 	if err == nil && first.GetWelcome() == nil {

@@ -17,6 +17,7 @@ import (
 	"roster/proto/pause"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/session"
 )
 
 // measuring is an agent that serves imap, and sends what figures returns.
@@ -33,7 +34,7 @@ func (g *group) measuring(r *testMember, node string, figures func() []*v1.Figur
 		g.t.Fatal(err)
 	}
 	_ = stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: &v1.Hello{
-		Node: node, Instance: "i-" + node, Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap"}}},
+		Node: node, Instance: "i-" + node, Capability: session.LeastCapability, Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap"}}},
 	}}}) // the test notices a missing node
 	a := &measuring{}
 	var running sync.WaitGroup

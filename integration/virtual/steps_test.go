@@ -30,6 +30,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.BreakStarts: (*world).breakStarts,
 	story.FlapStore:   (*world).flapStore,
 	story.Deafen:      (*world).deafen,
+	story.OldAgent:    (*world).runOldAgents,
 	story.Idle:        eachHost((*world).idle),
 	story.Load:        (*world).raiseLoad,
 	story.Claim:       (*world).claim,

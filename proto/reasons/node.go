@@ -20,6 +20,7 @@ const (
 	NodeCordoned        = "NODE_CORDONED"
 	NodeDown            = "NODE_DOWN"
 	NodeSuspect         = "NODE_SUSPECT"
+	AgentRefused        = "AGENT_REFUSED"
 	NodeUnconfirmed     = "NODE_UNCONFIRMED"
 	NodeAhead           = "NODE_AHEAD"
 	NodeFrozenByHost    = "NODE_FROZEN_BY_HOST"
@@ -53,11 +54,13 @@ var nodeTexts = map[string]string{
 	NodeCordoned:      `{{nodes . "is cordoned, and gets" "are cordoned, and get"}} no new services`,
 	NodeDown:          `{{if .place}}all of {{part .place}} is down ({{list .nodes}}){{else if .duration}}{{nodes . "has" "have"}} been down for at least {{.duration}}{{else}}{{nodes . "is" "are"}} down{{end}}`,
 	NodeSuspect:       `{{nodes . "is" "are"}} suspect (no contact with the agent)`,
-	NodeUnconfirmed:   `{{nodes . "has" "have"}} not reported since the cluster was restored`,
-	NodeAhead:         `{{nodes . "has" "have"}} newer orders than the members have, perhaps because the cluster was restored`,
-	NodeFrozenByHost:  `Roster cannot start or stop services on {{nodes .}}, because of a freeze file there or missing rights of the agent`,
-	NodeFrozen:        `{{nodes . "is" "are"}} frozen, so Roster changes nothing there`,
-	ServiceNotReady:   `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} {{if .starting}}starting{{else if .sick}}sick{{else}}sick or stopped{{end}} on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
+	AgentRefused: `the members refuse the agent on {{list .nodes}}, because it is older than 0.5.0; mail keeps running there, but Roster cannot see or change it; ` +
+		"fix: install this version of Roster there, and run `systemctl restart roster-agent`",
+	NodeUnconfirmed:  `{{nodes . "has" "have"}} not reported since the cluster was restored`,
+	NodeAhead:        `{{nodes . "has" "have"}} newer orders than the members have, perhaps because the cluster was restored`,
+	NodeFrozenByHost: `Roster cannot start or stop services on {{nodes .}}, because of a freeze file there or missing rights of the agent`,
+	NodeFrozen:       `{{nodes . "is" "are"}} frozen, so Roster changes nothing there`,
+	ServiceNotReady:  `{{if or .duration .since}}{{subject (or .service "a service") "has" "have"}} been{{else}}{{subject (or .service "a service") "is" "are"}}{{end}} {{if .starting}}starting{{else if .sick}}sick{{else}}sick or stopped{{end}} on {{nodes .}}{{if .duration}} for at least {{.duration}}{{else if .since}} since {{.since}}{{end}}`,
 	ServiceInBackoff: `{{list (or .service "a service")}} failed{{with .failures}} {{plural . "time"}}{{end}} on {{nodes .}} and {{if several .service}}are{{else}}is{{end}} in retry backoff{{if .until}} until {{.until}}` + inLeft + `{{end}}` +
 		`{{with .details}}; its last failure: {{join . "; "}}{{end}}`,
 	ServiceNeverStopped: `the configuration of {{.node}} says that {{.service}} must never stop`,

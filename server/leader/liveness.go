@@ -67,6 +67,8 @@ type nodeContact struct {
 	noticed  time.Time
 	// past is the node's last ended session, as reported by the members.
 	past Seen
+	// refused is the last call of an agent that is too old.
+	refused Seen
 	// certain is true while the node is in Liveness.certain, at place. It is silent after silentAt.
 	certain  bool
 	place    int
@@ -226,6 +228,9 @@ func (l *Liveness) ExcludePause(d time.Duration, now time.Time) {
 	l.began, l.listening = shift(l.began), shift(l.listening)
 	for _, h := range l.nodes {
 		h.noticed, h.past.Heard = shift(h.noticed), shift(h.past.Heard)
+		if !h.refused.Heard.IsZero() {
+			h.refused.Heard = shift(h.refused.Heard)
+		}
 		for _, v := range h.agents {
 			v.at = shift(v.at)
 		}
@@ -268,6 +273,9 @@ func (l *Liveness) notice(h *nodeContact, n *v1.Node, now time.Time) {
 func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.NodeState, *v1.Reason) {
 	h := l.node(n.GetId())
 	l.notice(h, n, now)
+	if h.isRefused(n.GetInstance(), now) {
+		return v1.NodeState_NODE_STATE_SUSPECT, reasons.New(reasons.AgentRefused, "nodes", n.GetId())
+	}
 	at, heard, broken := l.lastHeard(h, n.GetInstance(), now), false, false
 	was := n.GetState()
 	if v := h.agent(n.GetInstance()); v != nil {
@@ -305,5 +313,5 @@ func (l *Liveness) lastHeard(h *nodeContact, instance string, now time.Time) tim
 	if v := h.agent(instance); v != nil && v.at.After(at) {
 		at = v.at
 	}
-	return at
+	return moment.Later(at, h.lastCalled(instance, now))
 }

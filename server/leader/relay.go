@@ -34,6 +34,9 @@ func (l *Liveness) Record(source string, m *peerv1.RelayRequest, now time.Time) 
 	for _, s := range fromRelay(m.GetSessions(), now) {
 		l.Heard(source, s)
 	}
+	for _, call := range fromRelay(m.GetRefused(), now) {
+		l.Refused(call)
+	}
 	l.board.Put(m.GetFigures(), now)
 	for _, node := range m.GetEnded() {
 		l.Ended(source, node)

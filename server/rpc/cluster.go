@@ -47,6 +47,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		}
 	}
 	var contacts map[string]status.Contact
+	var refusedNodes []string
 	conflicts := conflictsOf(c.Raft)
 	leader := ""
 	if askLeader {
@@ -56,7 +57,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	case r.GetStale(): // asks no other member
 		contacts = c.ownContacts()
 	case askLeader:
-		contacts, conflicts = c.contacts(ctx, leader)
+		contacts, conflicts, refusedNodes = c.contacts(ctx, leader)
 	default:
 		contacts = c.reached(ctx)
 	}
@@ -66,6 +67,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev,
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
+		RefusedNodes:    append(refusedNodes, c.Hub.RefusedNodes()...),
 		MissingMetrics:  c.Hub.MissingMetrics(),
 		Capped:          c.Hub.CappedFigures(),
 		Uneven:          c.Hub.UnevenSessions(),
@@ -99,7 +101,7 @@ func (c *Cluster) ListMembers(ctx context.Context, r *v1.ListMembersRequest) (*v
 	voters := c.voters()
 	contacts := c.ownContacts()
 	if !r.GetStale() {
-		contacts, _ = c.contacts(ctx, leader)
+		contacts, _, _ = c.contacts(ctx, leader)
 	}
 	var members []*v1.Member
 	for _, m := range state.Members() {

@@ -24,11 +24,22 @@ func (p *Peer) Contacts(context.Context, *peerv1.ContactsRequest) (*peerv1.Conta
 	if !leads {
 		return nil, toStatus(raftnode.ErrNotLeader)
 	}
-	answer := &peerv1.ContactsResponse{Conflicts: conflictsOf(p.Raft)}
+	answer := &peerv1.ContactsResponse{Conflicts: conflictsOf(p.Raft), RefusedNodes: p.refusedNodes()}
 	for id, d := range silent {
 		answer.Contacts = append(answer.Contacts, &peerv1.Contact{Member: id, SilentDuration: durationpb.New(d)})
 	}
 	return answer, nil
+}
+
+// refusedNodes returns the nodes whose agents any member refuses as too old. Only the leader knows them.
+func (p *Peer) refusedNodes() []string {
+	p.mu.Lock()
+	liveness := p.liveness
+	p.mu.Unlock()
+	if liveness == nil {
+		return nil
+	}
+	return liveness.RefusedNodes(time.Now())
 }
 
 // conflictsOf returns the processes that a member refused lately.
@@ -39,13 +50,14 @@ func conflictsOf(raft *raftnode.Node) []*peerv1.Conflict {
 }
 
 // contacts returns which members the leader hears, which of them lack committed
-// entries, and which processes were refused lately.
-func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]status.Contact, []*peerv1.Conflict) {
-	contacts, conflicts := c.ownContacts(), conflictsOf(c.Raft)
+// entries, and which processes and agents were refused lately.
+func (c *Cluster) contacts(ctx context.Context, leader string) (contacts map[string]status.Contact, conflicts []*peerv1.Conflict, refusedNodes []string) {
+	contacts, conflicts, refusedNodes = c.ownContacts(), conflictsOf(c.Raft), c.Peer.refusedNodes()
 	if contacts == nil {
-		var more []*peerv1.Conflict
-		contacts, more = c.contactsOf(ctx, leader)
-		for _, one := range more {
+		var answer *peerv1.ContactsResponse
+		contacts, answer = c.contactsOf(ctx, leader)
+		refusedNodes = answer.GetRefusedNodes()
+		for _, one := range answer.GetConflicts() {
 			if !slices.ContainsFunc(conflicts, func(own *peerv1.Conflict) bool { return proto.Equal(own, one) }) {
 				conflicts = append(conflicts, one)
 			}
@@ -57,12 +69,12 @@ func (c *Cluster) contacts(ctx context.Context, leader string) (map[string]statu
 			contacts[id] = status.Contact{Behind: true}
 		}
 	}
-	return contacts, conflicts
+	return contacts, conflicts, refusedNodes
 }
 
-// contactsOf asks the leader for its contacts and conflicts. It returns nil after
+// contactsOf asks the leader for its contacts, and also returns its whole answer. It returns nil after
 // answersWithin, so that a slow leader does not delay the status.
-func (c *Cluster) contactsOf(ctx context.Context, leader string) (map[string]status.Contact, []*peerv1.Conflict) {
+func (c *Cluster) contactsOf(ctx context.Context, leader string) (map[string]status.Contact, *peerv1.ContactsResponse) {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
 	var answer *peerv1.ContactsResponse
@@ -81,7 +93,7 @@ func (c *Cluster) contactsOf(ctx context.Context, leader string) (map[string]sta
 	for _, contact := range answer.GetContacts() {
 		silent[contact.GetMember()] = contact.GetSilentDuration().AsDuration()
 	}
-	return status.Heard(leader, silent), answer.GetConflicts()
+	return status.Heard(leader, silent), answer
 }
 
 // ownContacts returns the contacts of this member if it leads, and otherwise nil.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"roster/fsm"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -93,7 +94,7 @@ func TestChangedFlagsAreSentWithoutANewSet(t *testing.T) {
 // yet must not end it for its agents.
 func TestAMemberThatLagsDoesNotEndAFreeze(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
-		d.Register("n", "imap")
+		d.Must(fsm.Command(registration(t.Context(), hello("n", "imap"))))
 		behind := d.Follow()
 		behind.CatchUp()
 		d.freeze("f-1", "node:n")

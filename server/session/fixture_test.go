@@ -131,7 +131,7 @@ func (d *testCluster) open(hub *Hub, hello *v1.Hello) *agent {
 }
 
 func hello(node string, services ...string) *v1.Hello {
-	return &v1.Hello{ClusterId: fixture.ClusterID, Node: node, Instance: fixture.Instance(node), Claims: fixture.Claims(services...)}
+	return &v1.Hello{ClusterId: fixture.ClusterID, Node: node, Instance: fixture.Instance(node), Claims: fixture.Claims(services...), Capability: LeastCapability}
 }
 
 // agent opens a session and reads the welcome message.

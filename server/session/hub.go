@@ -81,8 +81,10 @@ type Hub struct {
 	sessions map[string]*sessionEntry // by node
 	// refusing has the sessions whose agents were told to refuse clients.
 	refusing map[*sessionEntry]bool
-	history  sessionHistory
-	changes  changeList
+	// oldAgents has the last call of each agent that was refused as too old, by node.
+	oldAgents map[string]leader.Seen
+	history   sessionHistory
+	changes   changeList
 	// stopFollowing ends follow, which runs while there are sessions.
 	stopFollowing context.CancelFunc
 }
@@ -127,6 +129,7 @@ func New(cfg Config) (*Hub, error) {
 		spare:       make(spareGoroutines),
 		sessions:    map[string]*sessionEntry{},
 		refusing:    map[*sessionEntry]bool{},
+		oldAgents:   map[string]leader.Seen{},
 		history:     sessionHistory{past: map[string]leader.Seen{}, since: now, lastCall: now},
 		changes:     changeList{byNode: map[string]*list.Element{}},
 	}, nil
@@ -159,6 +162,7 @@ func (h *Hub) open(node, instance string, l *sessionEntry) {
 	h.sessions[node] = l
 	h.changes.note(node)
 	delete(h.history.past, node)
+	delete(h.oldAgents, node)
 }
 
 func (h *Hub) close(node string, l *sessionEntry) {

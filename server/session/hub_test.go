@@ -88,7 +88,7 @@ func TestAnAgentThatDoesNotReadLosesItsSessionAndOthersDoNotWait(t *testing.T) {
 
 func TestAMemberThatLagsSendsNoOlderSetThanTheAgentHolds(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
-		d.Register("n", "imap")
+		d.Must(fsm.Command(registration(t.Context(), hello("n", "imap"))))
 		d.Apply(one)
 		d.Move("n", v1.Action_ACTION_START, "imap", "test", "imap")
 		behind := d.Follow()

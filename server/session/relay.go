@@ -67,10 +67,11 @@ func (h *Hub) relayMessages(ctx context.Context, member string, every time.Durat
 			}
 			now := time.Now()
 			m := &peerv1.RelayRequest{Member: member, Full: full, Ended: ended, Sessions: toRelay(heard, now), Closed: closed}
+			m.Refused = toRelay(h.refusedCalls(now), now)
 			if full {
 				m.ListeningDuration, m.Past = durationpb.New(now.Sub(since)), toRelay(past, now)
 			}
-			if (full || closed != nil || len(heard)+len(ended) > 0) && !yield(m, now) {
+			if (full || closed != nil || len(heard)+len(ended)+len(m.GetRefused()) > 0) && !yield(m, now) {
 				return
 			}
 			var figures []*peerv1.NodeFigures

@@ -99,7 +99,7 @@ func TestWhatTheStateMachineRefusedIsNotAskedAgainUnchanged(t *testing.T) {
 // member must wait until a restarted agent has probed all its services.
 func TestNothingIsWrittenUntilTheAgentKnowsTheStateOfEachService(t *testing.T) {
 	withCluster(t, func(d *testCluster) {
-		a := d.open(d.hub, &v1.Hello{ClusterId: fixture.ClusterID, Node: "n", Instance: fixture.Instance("n"), Claims: fixture.Claims("imap", "jmap"), Generation: 7})
+		a := d.open(d.hub, &v1.Hello{Capability: LeastCapability, ClusterId: fixture.ClusterID, Node: "n", Instance: fixture.Instance("n"), Claims: fixture.Claims("imap", "jmap"), Generation: 7})
 		a.welcomed()
 		a.beat(7, serving("imap"), &v1.ServiceReport{Service: "jmap"})
 		a.settle()

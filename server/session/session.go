@@ -56,6 +56,9 @@ func (h *Hub) Session(stream v1.AgentService_SessionServer) error {
 	if err := h.checkCluster(hello); err != nil {
 		return err
 	}
+	if err := h.refuseOldAgent(hello); err != nil {
+		return err
+	}
 	c.schema = h.cfg.Machine.State().Cluster().GetSchema()
 	// A registration needs a large stack, which this goroutine would keep for the whole session.
 	registered := make(chan error)

@@ -15,7 +15,7 @@ import (
 
 // agents returns the agents that are not heard, or that do not follow their sets.
 func (t *sources) agents() []*problem {
-	all := present(t.suspects())
+	all := present(t.suspects(), t.refusedAgents())
 	if p := t.ignoredSets(reasons.NodeAhead, isAhead); p != nil {
 		all = append(all, p.Advises(reasons.New(reasons.FixAdoptNode, "node", t.nodeIDs(isAhead)[0])))
 	}
@@ -32,7 +32,9 @@ func (t *sources) agents() []*problem {
 
 // suspects returns the nodes that have just gone silent, or nil.
 func (t *sources) suspects() *problem {
-	isSuspect := func(n *v1.Node) bool { return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && !t.f.away[n.GetId()] }
+	isSuspect := func(n *v1.Node) bool {
+		return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && !t.f.away[n.GetId()] && !t.isRefused(n)
+	}
 	r := t.aboutNodes(reasons.NodeSuspect, isSuspect)
 	if r == nil {
 		return nil
@@ -42,6 +44,21 @@ func (t *sources) suspects() *problem {
 		p.Effects = present(reasons.New(reasons.EffectNone))
 	}
 	return p.Follows(lossOfNode(explain.Nodes(r)...)...).Follows(offlineAt(r.GetArgs()["nodes"])...)
+}
+
+// refusedAgents returns the nodes whose agents are too old for the members, or nil.
+func (t *sources) refusedAgents() *problem {
+	r := t.aboutNodes(reasons.AgentRefused, t.isRefused)
+	if r == nil {
+		return nil
+	}
+	return faultIf(true, r).Is(lossOfNode(explain.Nodes(r)...)...).Follows(offlineAt(r.GetArgs()["nodes"])...)
+}
+
+// isRefused reports whether a node is suspect because its agent is too old. A member may still remember the
+// refusal when a new agent has connected elsewhere.
+func (t *sources) isRefused(n *v1.Node) bool {
+	return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && slices.Contains(t.in.RefusedNodes, n.GetId())
 }
 
 // ignoredSets returns one problem for the nodes that do not follow their sets for one cause, or nil.

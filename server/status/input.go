@@ -34,6 +34,8 @@ type Input struct {
 	Contacts map[string]Contact
 	// Conflicts are the processes that members refuse to talk to.
 	Conflicts []*peerv1.Conflict
+	// RefusedNodes are the nodes whose agents keep calling, and are refused as too old.
+	RefusedNodes []string
 	// Unrecorded are members that the state does not have yet. Their names may be
 	// unknown.
 	Unrecorded []*v1.Member

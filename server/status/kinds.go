@@ -65,6 +65,7 @@ var kinds = map[string]kind{
 	reasons.ObservationUnknown:  {effect: reasons.EffectUnknown, command: agentCheck},
 	reasons.ServiceHasGrade:     {effect: reasons.EffectMayFail, command: getNode},
 	reasons.NodeSuspect:         {effect: reasons.EffectUnknown, command: watchStatus},
+	reasons.AgentRefused:        {effect: reasons.EffectUnknown},
 	reasons.NodeUnconfirmed:     {effect: reasons.EffectUnknown, command: getNode},
 	reasons.SafeModeOn:          {effect: reasons.EffectUnknown, command: "roster safe-mode status"},
 
@@ -116,7 +117,7 @@ func newProblem(severity v1.Severity, cause *v1.Reason) *problem {
 	}
 	k, args := cmp.Or(kinds[cause.GetCode()], otherKind), cause.GetArgs()
 	unseen := ""
-	if explain.Is(cause, reasons.NodeSuspect, reasons.NodeUnconfirmed, reasons.ObservationUnknown) {
+	if explain.Is(cause, reasons.NodeSuspect, reasons.AgentRefused, reasons.NodeUnconfirmed, reasons.ObservationUnknown) {
 		unseen = sortedList(explain.Nodes(cause))
 	}
 	p.Effects = present(reasons.New(k.effect, "services", args["services"], "stores", args["store"], "nodes", unseen, "routes", reasons.Flag(k.ofRoutes)))

@@ -186,7 +186,10 @@ func (a *agent) session(ctx context.Context, member string) error {
 	if err != nil {
 		return fmt.Errorf("open a session: %w", err)
 	}
-	hello := &v1.Hello{Node: a.id, Instance: "bench-" + a.id, Claims: a.claims(), Version: "bench", Epoch: a.set.GetEpoch(), Generation: a.set.GetGeneration()}
+	hello := &v1.Hello{
+		Node: a.id, Instance: "bench-" + a.id, Claims: a.claims(), Version: "bench", Capability: capability,
+		Epoch: a.set.GetEpoch(), Generation: a.set.GetGeneration(),
+	}
 	if err := stream.Send(&v1.SessionRequest{Message: &v1.SessionRequest_Hello{Hello: hello}}); err != nil {
 		return fmt.Errorf("say hello: %w", err)
 	}
@@ -283,3 +286,6 @@ func figuresOf(set *v1.AssignmentSet) *v1.Figures {
 	}
 	return all
 }
+
+// capability is that of the agents whose sessions the fleet imitates.
+const capability = 5

@@ -59,9 +59,10 @@ const (
 	SlowFence  Verb = "slow-fence"
 	Retry      Verb = "retry"
 	Wait       Verb = "wait"
+	OldAgent   Verb = "old-agent"
 )
 
-var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence, Retry, Wait}
+var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent}
 
 // Steps for a cluster with long sessions. They are in no pair.
 const (
@@ -171,6 +172,7 @@ var (
 		Idle:       {targets: hosts},
 		Retry:      {targets: hosts},
 		Wait:       {},
+		OldAgent:   {targets: hosts, may: []string{"member"}},
 
 		Sessions:   {needs: []string{"total"}},
 		SlowLogins: {targets: hosts},

@@ -225,6 +225,9 @@ type RelayRequest struct {
 	Past []*RelaySession `protobuf:"bytes,7,rep,name=past,proto3" json:"past,omitempty"`
 	// Services that ended together with their agent. Null if there are none.
 	Closed *ClosedPorts `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	// Agents that this member has refused lately, because they are too old.
+	// silent_duration is the time since their last call.
+	Refused []*RelaySession `protobuf:"bytes,9,rep,name=refused,proto3" json:"refused,omitempty"`
 	// New figures of some nodes.
 	Figures       []*NodeFigures `protobuf:"bytes,50,rep,name=figures,proto3" json:"figures,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -313,6 +316,13 @@ func (x *RelayRequest) GetPast() []*RelaySession {
 func (x *RelayRequest) GetClosed() *ClosedPorts {
 	if x != nil {
 		return x.Closed
+	}
+	return nil
+}
+
+func (x *RelayRequest) GetRefused() []*RelaySession {
+	if x != nil {
+		return x.Refused
 	}
 	return nil
 }
@@ -852,7 +862,9 @@ type ContactsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Contacts []*Contact             `protobuf:"bytes,1,rep,name=contacts,proto3" json:"contacts,omitempty"`
 	// Processes that the leader refused recently.
-	Conflicts     []*Conflict `protobuf:"bytes,2,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
+	Conflicts []*Conflict `protobuf:"bytes,2,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
+	// The nodes whose agents keep calling a member, and are refused as too old.
+	RefusedNodes  []string `protobuf:"bytes,3,rep,name=refused_nodes,json=refusedNodes,proto3" json:"refused_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -897,6 +909,13 @@ func (x *ContactsResponse) GetContacts() []*Contact {
 func (x *ContactsResponse) GetConflicts() []*Conflict {
 	if x != nil {
 		return x.Conflicts
+	}
+	return nil
+}
+
+func (x *ContactsResponse) GetRefusedNodes() []string {
+	if x != nil {
+		return x.RefusedNodes
 	}
 	return nil
 }
@@ -1787,7 +1806,7 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\"=\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
-	"\x04term\x18\x02 \x01(\x04R\x04term\"\x86\x03\n" +
+	"\x04term\x18\x02 \x01(\x04R\x04term\"\xbe\x03\n" +
 	"\fRelayRequest\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x12\n" +
@@ -1796,7 +1815,8 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x05ended\x18\x05 \x03(\tR\x05ended\x12H\n" +
 	"\x12listening_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x11listeningDuration\x120\n" +
 	"\x04past\x18\a \x03(\v2\x1c.roster.peer.v1.RelaySessionR\x04past\x123\n" +
-	"\x06closed\x18\b \x01(\v2\x1b.roster.peer.v1.ClosedPortsR\x06closed\x125\n" +
+	"\x06closed\x18\b \x01(\v2\x1b.roster.peer.v1.ClosedPortsR\x06closed\x126\n" +
+	"\arefused\x18\t \x03(\v2\x1c.roster.peer.v1.RelaySessionR\arefused\x125\n" +
 	"\afigures\x182 \x03(\v2\x1b.roster.peer.v1.NodeFiguresR\afigures\"s\n" +
 	"\vClosedPorts\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
@@ -1827,10 +1847,11 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\"\x14\n" +
 	"\x12MembershipResponse\"\x11\n" +
-	"\x0fContactsRequest\"\x7f\n" +
+	"\x0fContactsRequest\"\xa4\x01\n" +
 	"\x10ContactsResponse\x123\n" +
 	"\bcontacts\x18\x01 \x03(\v2\x17.roster.peer.v1.ContactR\bcontacts\x126\n" +
-	"\tconflicts\x18\x02 \x03(\v2\x18.roster.peer.v1.ConflictR\tconflicts\"u\n" +
+	"\tconflicts\x18\x02 \x03(\v2\x18.roster.peer.v1.ConflictR\tconflicts\x12#\n" +
+	"\rrefused_nodes\x18\x03 \x03(\tR\frefusedNodes\"u\n" +
 	"\bConflict\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -1955,45 +1976,46 @@ var file_roster_peer_v1_peer_proto_depIdxs = []int32{
 	33, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
 	6,  // 4: roster.peer.v1.RelayRequest.past:type_name -> roster.peer.v1.RelaySession
 	5,  // 5: roster.peer.v1.RelayRequest.closed:type_name -> roster.peer.v1.ClosedPorts
-	34, // 6: roster.peer.v1.RelayRequest.figures:type_name -> roster.peer.v1.NodeFigures
-	33, // 7: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
-	11, // 8: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
-	20, // 9: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
-	15, // 10: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
-	33, // 11: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
-	24, // 12: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
-	33, // 13: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
-	24, // 14: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
-	26, // 15: roster.peer.v1.ReachResponse.secondaries:type_name -> roster.peer.v1.Secondary
-	0,  // 16: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
-	2,  // 17: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
-	4,  // 18: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
-	8,  // 19: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
-	10, // 20: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
-	13, // 21: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
-	16, // 22: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
-	18, // 23: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
-	21, // 24: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
-	23, // 25: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
-	27, // 26: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
-	29, // 27: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
-	1,  // 28: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
-	3,  // 29: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
-	7,  // 30: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
-	9,  // 31: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
-	12, // 32: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
-	14, // 33: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
-	17, // 34: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
-	19, // 35: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
-	22, // 36: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
-	25, // 37: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
-	28, // 38: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
-	30, // 39: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
-	28, // [28:40] is the sub-list for method output_type
-	16, // [16:28] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	6,  // 6: roster.peer.v1.RelayRequest.refused:type_name -> roster.peer.v1.RelaySession
+	34, // 7: roster.peer.v1.RelayRequest.figures:type_name -> roster.peer.v1.NodeFigures
+	33, // 8: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
+	11, // 9: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
+	20, // 10: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
+	15, // 11: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
+	33, // 12: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
+	24, // 13: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
+	33, // 14: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
+	24, // 15: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
+	26, // 16: roster.peer.v1.ReachResponse.secondaries:type_name -> roster.peer.v1.Secondary
+	0,  // 17: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
+	2,  // 18: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
+	4,  // 19: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
+	8,  // 20: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
+	10, // 21: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
+	13, // 22: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
+	16, // 23: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
+	18, // 24: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
+	21, // 25: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
+	23, // 26: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
+	27, // 27: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
+	29, // 28: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
+	1,  // 29: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
+	3,  // 30: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
+	7,  // 31: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
+	9,  // 32: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
+	12, // 33: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
+	14, // 34: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
+	17, // 35: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
+	19, // 36: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
+	22, // 37: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
+	25, // 38: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
+	28, // 39: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
+	30, // 40: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
+	29, // [29:41] is the sub-list for method output_type
+	17, // [17:29] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_peer_proto_init() }
