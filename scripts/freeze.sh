@@ -37,4 +37,6 @@ record ./fsm
 
 echo "running the release on a host"
 go test -tags freeze -count=1 -run TestWriteTheFrozenHost ./integration/upgrade
+(cd "$tree" && go build -trimpath -buildvcs=false -o roster ./cmd/roster)
+scripts/freeze-trust.sh "$tree/roster" "$ROSTER_FREEZE_DIR/trust"
 mv "$ROSTER_FREEZE_DIR" "testdata/schema$schema"
