@@ -73,7 +73,7 @@ func TestADoubtfulFormIsRefusedOnceWithItsPlace(t *testing.T) {
 		line, column int
 	}{
 		"an alias of another kind": {file: "node: &a x\ncapacity: *a", rule: strictyaml.RuleNumber, line: 2, column: 11},
-		"a fault below an anchor":  {file: "daemons:\n- &a {nmae: x}\n- *a", rule: strictyaml.RuleUnknownKey, line: 2, column: 7},
+		"a fault below an anchor":  {file: "daemons:\n- &a {title: x}\n- *a", rule: strictyaml.RuleUnknownKey, line: 2, column: 7},
 		"two merge keys":           {file: "labels:\n  <<: {a: b}\n  <<: {a: c}", rule: strictyaml.RuleKeyOnce, line: 3, column: 3},
 		"a merged key twice":       {file: "labels: {<<: {a: b, a: c}}", rule: strictyaml.RuleKeyOnce, line: 1, column: 21},
 		"a merge of itself":        {file: "labels: &a {<<: *a}", rule: strictyaml.RuleAlias, line: 1, column: 17},
