@@ -64,7 +64,7 @@ func TestEveryCallHasTheArgumentsOfItsText(t *testing.T) {
 
 func comparesCodes(call *ast.CallExpr) bool {
 	callee, isSelector := call.Fun.(*ast.SelectorExpr)
-	return slices.Contains([]string{"is", "Is", "Has", "Among", "Advise", "onItsNode", "messagesAre", "Rank", "Find", "Contains", "Only", "Says", "HasPrefix"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "problem"
+	return slices.Contains([]string{"is", "Is", "Has", "Among", "Advise", "onItsNode", "messagesAre", "Rank", "Find", "Contains", "Only", "Says", "HasPrefix"}, lastName(call.Fun)) || isSelector && lastName(callee.X) == "rpcerror"
 }
 
 // absent returns the arguments that the text of a code needs, and that are not given.
