@@ -131,7 +131,7 @@ func readOffer(body io.Reader) (o offer, content io.Reader, err error) {
 	if err == nil {
 		err = json.Unmarshal(line, &o)
 	}
-	if err == nil && (o.Deliveries == nil || len(o.Deliveries.Recipients) != len(o.Recipients)) {
+	if o.Deliveries != nil && len(o.Deliveries.Recipients) != len(o.Recipients) {
 		err = errors.New("it does not have one delivery for each recipient")
 	}
 	if err != nil {

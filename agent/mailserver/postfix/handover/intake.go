@@ -80,6 +80,9 @@ func (in *intake) answer(ctx context.Context, path string, o offer, content io.R
 }
 
 func (in *intake) fits(ctx context.Context, o offer) error {
+	if o.Deliveries == nil {
+		return errors.New("the offer does not say how its source would deliver the message")
+	}
 	routes, hops, err := in.settings.routes(ctx, in.postfix.dial, o.envelope)
 	if err != nil {
 		return err
