@@ -10,14 +10,14 @@ import (
 // mostEntries is how many folders a reader can take in at once.
 const mostEntries = 20
 
-// A name in a row of the table is below that row's package. A row without a package continues the one above.
+// A name in a row of the table is below that row's package.
 func TestTheArchitecturePageNamesEachFolderBelowTheTopLevel(t *testing.T) {
 	_, table, _ := strings.Cut(page(t, "docs/develop/architecture.md"), "\n| package | owns |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	named, parent := map[string]bool{}, ""
 	for row := range strings.Lines(table) {
 		for i, name := range regexp.MustCompile("`([a-z0-9/]+)`").FindAllStringSubmatch(row, -1) {
-			if i == 0 && strings.HasPrefix(row, "| `") {
+			if i == 0 {
 				parent = name[1]
 			}
 			named[name[1]], named[parent+"/"+name[1]] = true, true
