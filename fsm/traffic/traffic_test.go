@@ -243,7 +243,7 @@ func TestWeightsFollowCapacityWithinAStoreAndALimit(t *testing.T) {
 	}
 }
 
-func TestLoadMovesNoClientThatMustStayOnItsNode(t *testing.T) {
+func TestNeitherLoadNorALaterDrainMovesAClientThatMustStayOnItsNode(t *testing.T) {
 	for service, want := range map[string]uint32{"jmap": 40, "exchange": 100} {
 		nodes := nodesOf("ready ready")
 		for _, n := range nodes {
@@ -251,6 +251,10 @@ func TestLoadMovesNoClientThatMustStayOnItsNode(t *testing.T) {
 		}
 		if got := New(Cluster{Nodes: nodes}).Weight(nodes[0], service, 40); got != want {
 			t.Errorf("%s has the weight %d, want %d", service, got, want)
+		}
+		leaves := func(id, _ string) bool { return id == nodes[0].GetId() }
+		if got := New(Cluster{Nodes: nodes, Leaves: leaves}).Weight(nodes[0], service, 0); (got == 100) != (service == "exchange") {
+			t.Errorf("%s has the weight %d before a drain", service, got)
 		}
 	}
 }

@@ -78,9 +78,6 @@ func (s *shares) lowered(weight uint64) uint64 {
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
 // A sick service that stays open beside a ready or silent one has the lowest weight.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
-	if traits.Of(service).Sticky { // each change of a weight moves clients, and load changes all the time
-		load = 0
-	}
 	s := r.shares[health.GroupOf(n, service)]
 	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK
 	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)
@@ -89,6 +86,8 @@ func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 		return 100
 	case fails && besideBetter && r.mayGetClients(n, service):
 		return 1
+	case traits.Of(service).Sticky: // each change of a weight would move clients between working nodes
+		return uint32(s.full(n))
 	case s.leave == 0 || s.stay == 0:
 		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
 	case health.Working(n, service) && r.Leaves(n.GetId(), service):

@@ -7,6 +7,7 @@ import (
 	"roster/agent/balancer"
 	"roster/agent/decide"
 	"roster/internal/health"
+	traits "roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -109,6 +110,9 @@ func (s *Service) weight() uint32 {
 		return 1
 	}
 	full := time.Duration(min(cmp.Or(s.m.ack.GetWeights()[s.name()], 100), 100))
+	if traits.Of(s.name()).Sticky { // each step of a rising weight would move clients between working nodes
+		return uint32(full)
+	}
 	ready := min(time.Since(s.readySince), fullWeightAfter)
 	return uint32(max(1, full/10, full*ready/fullWeightAfter))
 }

@@ -184,3 +184,18 @@ func TestADaemonThatRanBeforeItsFirstAgentHasNoSlowStart(t *testing.T) {
 		}
 	}
 }
+
+func TestAServiceWhoseClientsMustStayHasItsFullWeightAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, want := range map[string]uint32{"jmap": 10, "exchange": 100} {
+			m := New([]*v1.ServiceClaim{{Name: name, Daemon: "mail"}})
+			goal := decide.Goal{Known: true, Services: map[string]decide.Request{name: {Wanted: v1.Wanted_WANTED_SERVING}}}
+			for _, state := range []v1.ServiceState{starting, serving} {
+				m.Service(name).PutProbe(1, &v1.ServiceReport{Service: name, State: state})
+			}
+			if got := m.Service(name).AnswerBalancer(goal); got.Weight != want {
+				t.Errorf("%s has the answer %v after its start, want the weight %d", name, got, want)
+			}
+		}
+	})
+}
