@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"roster/cmd/internal/view"
+	"roster/internal/diagnosis"
 	"roster/internal/explain"
 	"roster/proto/duration"
 	"roster/proto/reasons"
@@ -20,9 +21,11 @@ type changeLog struct {
 	summary   string
 	notes     []string
 	lastError string
-	index     uint64
-	ordinal   uint32
-	hasEvent  bool
+	// told has the faults that were written already. See newFaults.
+	told     map[string]bool
+	index    uint64
+	ordinal  uint32
+	hasEvent bool
 	// began and spoke are the times of the first frame and of the last output.
 	began, spoke time.Time
 }
@@ -70,7 +73,29 @@ func (c *changeLog) lines(frame Frame) string {
 			out.WriteString(summary + "\n")
 		}
 	}
+	if frame.Waits {
+		for _, cause := range c.newFaults(frame.Status) {
+			out.WriteString(reasons.Text(cause) + "\n")
+		}
+	}
 	return out.String()
+}
+
+// newFaults returns the causes of the failing daemons that no earlier status had. A command that waits may wait
+// for one of them until its timeout. A cause with other figures, such as a pid or a time, is not new.
+func (c *changeLog) newFaults(s *v1.Status) (causes []*v1.Reason) {
+	if c.told == nil {
+		c.told = map[string]bool{}
+	}
+	for _, finding := range s.GetFindings() {
+		cause := finding.GetCause()
+		key := cause.GetArgs()["nodes"] + " " + diagnosis.SharedFault(diagnosis.Quoted(cause), nil)
+		if cause.GetCode() == reasons.DaemonFails && !c.told[key] {
+			c.told[key] = true
+			causes = append(causes, cause)
+		}
+	}
+	return causes
 }
 
 // Summary returns a status as one line: the state, any freeze or safe mode, the
