@@ -188,6 +188,11 @@ func (i *tracked) goesOn() bool { return isActive(i.Incident) && i.recovered.IsZ
 
 // knows reports whether a fault brings no new cause.
 func (i *tracked) knows(f fault) bool {
+	// A host that returns has a stopped daemon for a moment. That says nothing about a later fault of the daemon.
+	hostHasReturned := i.signatures[reasons.NodeDown] && !i.goesOn()
+	if hostHasReturned && f.signature == reasons.DaemonFails && weight(f.cause) == 2 {
+		return false
+	}
 	isSignOfKnownLoss := f.signature == reasons.NodeSuspect && i.signatures[reasons.NodeDown]
 	return i.signatures[f.signature] || isSignOfKnownLoss || weight(f.cause) == 0
 }

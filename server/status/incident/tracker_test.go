@@ -328,3 +328,13 @@ func TestALostHostDoesNotContinueAnEarlierIncidentOfItsMember(t *testing.T) {
 		n.expect(t, want...)
 	}
 }
+
+func TestAFailedStartDoesNotReopenTheIncidentOfALostHost(t *testing.T) {
+	n := newNight()
+	n.pass(20*time.Second, down("a"))
+	n.pass(10*time.Second, sick("a"))
+	n.pass(7 * time.Minute)
+	n.pass(time.Minute, sick("a"))
+	n.pass(time.Minute)
+	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 30s", "a DAEMON_FAILS EFFECT_SERVED 1 1m0s")
+}
