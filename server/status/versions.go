@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/fsm"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -54,8 +55,7 @@ func (s *softwareState) add(n *v1.Node, d *v1.DaemonReport) {
 	} else {
 		s.versions[d.GetVersion()] = with(s.versions[d.GetVersion()])
 	}
-	warns := func(notice node.Notice) bool { return usergroup.WarnsOfReload(notice.Notice) }
-	if d.GetUsers() != nil && slices.ContainsFunc(node.Notices(n), warns) {
+	if wouldFailAfterARestart(n, d) {
 		return // that notice says what to do first
 	}
 	if d.GetProgramChanged() {
@@ -63,6 +63,16 @@ func (s *softwareState) add(n *v1.Node, d *v1.DaemonReport) {
 	} else if d.GetChangedConfig() != "" {
 		s.reloads = with(s.reloads)
 	}
+}
+
+// wouldFailAfterARestart reports whether an agent warns that the files on disk would not work for a daemon.
+func wouldFailAfterARestart(n *v1.Node, d *v1.DaemonReport) bool {
+	isOfDaemon := func(service string) bool { return node.Claim(n, service).GetDaemon() == d.GetName() }
+	return slices.ContainsFunc(node.Notices(n), func(notice node.Notice) bool {
+		cannotStart := notice.GetCode() == health.WarnCannotStart && slices.ContainsFunc(notice.Services, isOfDaemon)
+		cannotReload := d.GetUsers() != nil && usergroup.WarnsOfReload(notice.Notice)
+		return cannotStart || cannotReload
+	})
 }
 
 func (s *softwareState) sentences(software string) (all []*v1.Reason) {

@@ -6,8 +6,10 @@ import (
 
 	"roster/fsm"
 	"roster/integration/rig/fixture"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestStatusShowsHowFarAnUpgradeIs(t *testing.T) {
@@ -43,4 +45,19 @@ func TestStatusShowsHowFarAnUpgradeIs(t *testing.T) {
 	expect("AGENT_VERSIONS 0.1.0 n-2")
 	agent("n-2", "0.2.0")
 	expect()
+}
+
+func TestStatusAdvisesNoRestartThatWouldFail(t *testing.T) {
+	for failing, want := range map[string]int{"imap": 0, "smtp-inbound": 1} {
+		d := &v1.DaemonReport{Name: "mail", Running: true, Version: "1.4.0", ProgramChanged: true}
+		n := &v1.Node{
+			Id:      "a",
+			Claims:  &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Daemon: "mail"}, {Name: "smtp-inbound", Daemon: "other"}}},
+			Reports: []*v1.ServiceReport{{Service: failing, Notices: []*v1.Notice{{Code: health.WarnCannotStart}}}},
+		}
+		s := &softwareState{versions: map[string][]string{}, restarts: map[string][]string{}}
+		if s.add(n, d); len(s.restarts) != want {
+			t.Errorf("if %s cannot start, the restarts are %v, want %d", failing, s.restarts, want)
+		}
+	}
 }

@@ -28,7 +28,7 @@ exec "$@"`
 // be in the log.
 func (r *runner) startFault() error {
 	if _, err := exec.LookPath(r.command.Argv[0]); err != nil {
-		return diagnosis.Errorf("%w; fix: correct `argv` in this agent's config, or install the program", err)
+		return diagnosis.Errorf("%w; fix: install the program, or correct its path in this agent's config", err)
 	}
 	return nil
 }
