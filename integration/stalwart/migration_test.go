@@ -110,13 +110,16 @@ func TestTheMigrationOfTheManualLeadsFrom016To1x(t *testing.T) {
 	for _, node := range nodes {
 		m.do(2, node)
 	}
+	for _, node := range nodes {
+		m.do(3, node)
+	}
 	await.True(t, bound, "all processes end", func() bool { return len(s.allProcesses()) == 0 })
 	pause.For(t.Context(), 5*time.Second) // nothing may start in this time
 	s.runsOnlyOn()
-	m.do(3, nodes[0])
 	m.do(4, nodes[0])
-
 	m.do(5, nodes[0])
+
+	m.do(6, nodes[0])
 	s.runsOnlyOn(nodes[0])
 	cluster.Until(t, bound, "a client reaches the node", func() error { return useIMAP(ann) })
 	work.stop() // it compares the mailbox with the accepted messages
