@@ -17,8 +17,8 @@ import (
 // DefaultDir is the data folder that Roster's installation packages create.
 const DefaultDir = "/var/lib/roster/agent"
 
-const firstConfigHeading = `# This agent observes: it reports and changes nothing. To let it do more, list this host's
-# daemons here; docs/reference/agent-config.md describes every key.
+const firstConfigHeading = `# List this host's daemons here; docs/reference/agent-config.md describes every key. With
+# "mode: observe", the agent changes nothing until you run "roster node activate".
 `
 
 // WriteFirst writes a minimal config if path does not exist, and reports whether
