@@ -44,6 +44,9 @@ func newPushSite(t *testing.T, network *netns.Network, nodes int, as string) *pu
 		}
 	}
 	s.mailSite = newMailSite(t, network, scenario{nodes: nodes, mode: v1.ChangeMode_CHANGE_MODE_GATE, as: as})
+	if s.servers.Real() && !s.servers.Is016() {
+		t.Skip("Stalwart 1.x pushes only to public addresses, and the phones of this test have a private one")
+	}
 	return s
 }
 

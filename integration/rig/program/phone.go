@@ -80,7 +80,7 @@ func (p *Phones) Subscribe(base, user, password string) error {
 	created, _ := made.Created["n"].(Object)
 	id, _ := created["id"].(string)
 	if err != nil || id == "" {
-		return fmt.Errorf("subscribe %s: %v (%w)", user, made.NotCreated, err)
+		return errors.Join(fmt.Errorf("subscribe %s: %v", user, made.NotCreated), err)
 	}
 	code := ""
 	err = await.Holds(startWithin, 20*time.Millisecond, func() error {
