@@ -175,7 +175,7 @@ func (d *drawing) value(key string) string {
 	case "total":
 		return fmt.Sprint(Target * pick(d, []int{3, 4, mostScaled, mostScaled}))
 	case "schema":
-		return pick(d, []string{"0", "0", "5", "5"})
+		return pick(d, []string{"0", "0", fmt.Sprint(heldSchema), fmt.Sprint(heldSchema)})
 	case "max":
 		return pick(d, []string{"1", "1", "2", "3"})
 	case "bake":
