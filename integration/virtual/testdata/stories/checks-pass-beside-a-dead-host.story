@@ -1,5 +1,5 @@
 # Failed checks cause safe mode, and then a host dies. While the checks pass again one by one, that host gets no clients.
-cluster imap jmap webdav smtp-inbound smtp-outbound latency=5ms round-trip=200 seed=224 users=manual
+cluster imap jmap webdav smtp-inbound smtp-outbound latency=5ms round-trip=200 seed=6 users=manual
 host mail-1 region=a store=a zone=a2
 host mail-2 region=b store=a zone=b2
 host mail-3 region=c store=a zone=c2
