@@ -273,7 +273,9 @@ func (l *Liveness) notice(h *nodeContact, n *v1.Node, now time.Time) {
 func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.NodeState, *v1.Reason) {
 	h := l.node(n.GetId())
 	l.notice(h, n, now)
-	if h.isRefused(n.GetInstance(), now) {
+	// A new agent has registered the node, and the leader may not have heard of its session yet.
+	isUpgraded := n.GetState() == v1.NodeState_NODE_STATE_UP && h.noticed.After(h.refused.Heard) && h.noticed.After(l.began)
+	if h.isRefused(n.GetInstance(), now) && !isUpgraded {
 		return v1.NodeState_NODE_STATE_SUSPECT, reasons.New(reasons.AgentRefused, "nodes", n.GetId())
 	}
 	at, heard, broken := l.lastHeard(h, n.GetInstance(), now), false, false

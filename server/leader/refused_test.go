@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,5 +49,17 @@ func TestANodeStaysSuspectWhileItsRefusedAgentCalls(t *testing.T) {
 		if n.GetState() != c.atLast || len(l.RefusedNodes(now)) > 0 {
 			t.Errorf("%s: at last it is %v, and %v are refused", name, n.GetState(), l.RefusedNodes(now))
 		}
+	}
+}
+
+func TestANodeThatANewAgentHasRegisteredIsNotRefusedAgain(t *testing.T) {
+	now := time.Unix(1_900_000_000, 0)
+	l, n := NewLiveness(DefaultHeartbeat, now), &v1.Node{Id: "n", Instance: "i", State: v1.NodeState_NODE_STATE_SUSPECT}
+	l.Refused(Seen{Node: "n", Instance: "i", Heard: now})
+	l.Transitions([]*v1.Node{n}, time.Minute, now)
+	now = now.Add(time.Second)
+	registered := &v1.Node{Id: "n", Instance: "i", State: v1.NodeState_NODE_STATE_UP, StateChangeTime: timestamppb.New(now)}
+	if changes := l.Transitions([]*v1.Node{registered}, time.Minute, now); len(changes) > 0 {
+		t.Errorf("before its session is relayed, the node changes: %v", changes)
 	}
 }
