@@ -112,6 +112,9 @@ func drainDelayReason(n *v1.Node, service string, s *v1.Status) string {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN {
 		return "only its agent can stop it"
 	}
+	if n.GetState() == v1.NodeState_NODE_STATE_SUSPECT {
+		return "its agent does not report; `roster status` says why"
+	}
 	row := s.GetServices()[service]
 	if row != nil && slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce() {
 		return fmt.Sprintf("%s ready, and its floor is %d: another node must be ready first", english.Count(row.GetReady(), "node"), row.GetFloorInForce())
