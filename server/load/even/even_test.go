@@ -184,7 +184,10 @@ func TestARisingLoadIsNoSuccess(t *testing.T) {
 	w := newWorld(sticky, 400, 400, 100)
 	for range 100 {
 		for i, more := range []int{4, 4, 1} {
-			w.hosts[i].open += more
+			h := w.hosts[i]
+			if h.open += more; h.Progress != nil {
+				h.Progress.Stayed += uint32(more) // these are real clients
+			}
 		}
 		w.step()
 	}
