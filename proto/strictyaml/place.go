@@ -45,6 +45,10 @@ func (p *Place) Find(at Path) *Place {
 		if next == nil || next.Key == (Position{}) {
 			return p
 		}
+		// An alias or a merge key has brought the part from an earlier line, where it may be right.
+		if next.Key.compare(p.Value) < 0 {
+			return p
+		}
 		p = next
 	}
 	return p

@@ -1,0 +1,4 @@
+name: t
+pools:
+  - &a {name: a, services: [imap], count: 1}
+  - {<<: *a, count: 2}
