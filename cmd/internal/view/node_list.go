@@ -63,7 +63,10 @@ func serviceNotes(n *v1.Node, a *v1.Assignment) (notes []string) {
 		notes = append(notes, standInWord(n, a))
 	}
 	is := health.Of(n, a.GetService())
-	if !node.Live(n) || is.Outlook == health.Good {
+	// The outlook assumes that the agent starts a stopped service, which a freeze forbids.
+	staysStopped := node.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STOPPED && n.GetReportedGeneration() >= n.GetGeneration()
+	isFine := is.Outlook == health.Good && !staysStopped
+	if !node.Live(n) || isFine {
 		return notes
 	}
 	return append(notes, is.Word())
