@@ -102,7 +102,7 @@ func badFiles(t *testing.T, c *cluster.Cluster) {
 		words      []string
 	}{
 		{"1 MB", plainTopology + strings.Repeat("# mail\n", 150_000), []string{"bytes", "fix"}},
-		{"alias bomb", bomb, []string{"bad.yaml:2:4", "alias", "fix"}},
+		{"alias bomb", bomb, []string{"bad.yaml:7:12", "alias", "fix"}},
 		{"second document", plainTopology + "---\nname: other\n", []string{"bad.yaml:5:1", "document", "fix"}},
 		{"wrong cluster name", strings.Replace(plainTopology, "example-mail", "another-mail", 1), []string{"another-mail", "example-mail"}},
 		{"misspelt key", strings.Replace(plainTopology, "count", "cuont", 1), []string{"bad.yaml:4:36", "cuont", "count"}},
