@@ -20,7 +20,7 @@ import (
 // dpkgDatabase is the usual folder of dpkg's database.
 const dpkgDatabase = "/var/lib/dpkg"
 
-// longestDpkgHold limits the outage if dpkg waits for an answer that nobody gives.
+// longestDpkgHold limits the outage while dpkg waits for input from the operator.
 const longestDpkgHold = 5 * time.Minute
 
 // ErrInstalling is the error of a start that waits.
