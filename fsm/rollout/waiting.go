@@ -70,6 +70,8 @@ func (w *wave) listHost(h *host, add, addInTurn func(func() *v1.Reason)) {
 		}
 		switch wanted := t.wantedHere(); {
 		case w.hasMove(t), w.of(t).held && t.phase != stuck:
+		case health.StartUnheard(h.Node, t.service):
+			changes = append(changes, t.service)
 		case t.phase == starting, t.phase == stuck && wanted, t.phase == draining, t.phase == queued:
 			add(func() *v1.Reason { return phaseReason(t, w.Now) })
 		case t.phase == drained && !wanted:

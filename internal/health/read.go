@@ -20,12 +20,20 @@ func readHeard(s subject) reading {
 		return reading{}
 	case !node.Live(s.node):
 		r.value, r.detail = False, "the node is down"
+	case StartUnheard(s.node, s.service):
+		r.value, r.detail = False, "its agent has not reported that it serves"
 	case s.node.GetState() == v1.NodeState_NODE_STATE_SUSPECT:
 		r.value, r.detail = NoResult, "its heartbeats are late"
 	case s.node.GetUnconfirmed():
 		r.value, r.detail = NoResult, "its agent has not reported since the restore"
 	}
 	return r
+}
+
+// StartUnheard reports whether a service counts as starting on a node whose agent does not report. The start
+// may have ended long ago. All services of a node count as starting when it was down.
+func StartUnheard(n *v1.Node, service string) bool {
+	return n.GetState() == v1.NodeState_NODE_STATE_SUSPECT && node.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_STARTING
 }
 
 func readListens(s subject) reading {

@@ -43,7 +43,8 @@ func failing(nodes []*v1.Node, policy *v1.Policy, now time.Time) (out []serviceF
 				continue
 			}
 			x := serviceFailure{a.GetService(), n.GetId(), node.Report(n, a.GetService())}
-			if x.hasFailed() || !node.MayStillStart(n, a, x.report, policy, now) {
+			isLate := !node.MayStillStart(n, a, x.report, policy, now) && !health.StartUnheard(n, a.GetService())
+			if x.hasFailed() || isLate {
 				out = append(out, x)
 			}
 		}

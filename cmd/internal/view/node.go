@@ -135,7 +135,7 @@ func nodeSentences(host *v1.Node, settings *v1.NodeSettings) (all []string) {
 		}
 	}
 	if host.GetState() == v1.NodeState_NODE_STATE_SUSPECT || host.GetState() == v1.NodeState_NODE_STATE_DOWN {
-		say("its agent does not report; REPORTS shows its last report")
+		say("its agent does not report, and `roster status` says why; its version and REPORTS are from its last report")
 	}
 	if host.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE {
 		say("observes: its agent only reports; to let Roster manage it, run `roster node activate %s`", host.GetId())
