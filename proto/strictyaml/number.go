@@ -33,14 +33,19 @@ func (r *reader) decimal(n *yaml.Node) (protoreflect.Value, bool) {
 	case err == nil && !w.quoted && decimalNumber.MatchString(w.text):
 		return protoreflect.ValueOfFloat64(f), true
 	case twofold.MatchString(w.text):
-		large := math.Round(f * 1000)
-		r.suggest(protoreflect.ValueOfFloat64(large))
-		r.suggest(protoreflect.ValueOfFloat64(f))
-		r.refuse(RuleNumber, w.at, w.text+" may have a decimal mark, or a mark between thousands", fmt.Sprintf("write %v for thousands, or %v for decimals", large, f))
+		r.refuseTwofold(w, f, protoreflect.ValueOfFloat64)
 	default:
 		r.refuse(RuleNumber, w.at, "expected a number in decimal digits, without quotes or a unit; found "+english.Quote(w.text), "write only digits, and a point before decimals")
 	}
 	return protoreflect.ValueOfFloat64(0), false
+}
+
+// refuseTwofold reports a number such as 2.000. small is its value with a decimal mark.
+func (r *reader) refuseTwofold(w literal, small float64, valueOf func(float64) protoreflect.Value) {
+	large := math.Round(small * 1000)
+	r.suggest(valueOf(large))
+	r.suggest(valueOf(small))
+	r.refuse(RuleNumber, w.at, w.text+" may have a decimal mark, or a mark between thousands", fmt.Sprintf("write %v for thousands, or %v for decimals", large, small))
 }
 
 func wholeOf(kind protoreflect.Kind, i int64) protoreflect.Value {
@@ -56,14 +61,19 @@ func (r *reader) number(n *yaml.Node, kind protoreflect.Kind, least, most float6
 		return wholeOf(kind, 0), false
 	}
 	f, err := strconv.ParseFloat(w.text, 64)
-	fits := err == nil && f == math.Trunc(f) && f >= least && f <= most && !strings.ContainsAny(w.text, "xXpP_") && !twofold.MatchString(w.text)
+	isWhole := err == nil && f == math.Trunc(f)
+	if isWhole && twofold.MatchString(w.text) {
+		r.refuseTwofold(w, f, func(f float64) protoreflect.Value { return wholeOf(kind, int64(f)) })
+		return wholeOf(kind, 0), false
+	}
+	fits := isWhole && f >= least && f <= most && !strings.ContainsAny(w.text, "xXpP_")
 	fix := fmt.Sprintf("write a whole number; %s has its range", r.Doc)
 	if fits {
 		fix = fmt.Sprintf("write %d", int64(f))
 		r.suggest(wholeOf(kind, int64(f)))
 	}
 	switch {
-	case !wholeValue.MatchString(w.text) || twofold.MatchString(w.text):
+	case !wholeValue.MatchString(w.text):
 		r.refuse(RuleNumber, w.at, "expected a whole number in decimal digits, found "+english.Quote(w.text), fix)
 	case !fits:
 		r.refuse(RuleNumber, w.at, strings.Trim(english.Quote(w.text), `"`)+" is out of range", fix)

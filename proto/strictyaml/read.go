@@ -33,8 +33,11 @@ func (r *reader) message(n *yaml.Node, m protoreflect.Message, at *Place) {
 		}
 		if one := field.ContainingOneof(); one != nil && !one.IsSynthetic() {
 			if other := m.WhichOneof(one); other != nil {
-				r.refuse(RuleOneOf, key.at, fmt.Sprintf("%s and %s are both set, and a %s has exactly one %s", other.Name(), key.text, r.partName(m.Descriptor()), one.Name()),
-					fmt.Sprintf("keep one of %s", strings.Join(fieldNames(one.Fields()), ", ")))
+				fix := "keep one of " + strings.Join(fieldNames(one.Fields()), ", ")
+				if isMerged := key.at.Line < n.Line; isMerged {
+					fix = fmt.Sprintf("write `%s: null` in the %s in line %d, which gets this key through `<<`", key.text, r.partName(m.Descriptor()), n.Line)
+				}
+				r.refuse(RuleOneOf, key.at, fmt.Sprintf("%s and %s are both set, and a %s has exactly one %s", other.Name(), key.text, r.partName(m.Descriptor()), one.Name()), fix)
 				return
 			}
 		}
@@ -174,7 +177,7 @@ func (r *reader) wrongKind(n *yaml.Node, want string) {
 	var have string
 	switch {
 	case isNull(n):
-		have, fix = "nothing", "write the value, or remove the key"
+		have, fix = "nothing", "write the value, or remove this key or entry"
 	case n.Kind == yaml.MappingNode:
 		have = "a mapping"
 	case n.Kind == yaml.SequenceNode:

@@ -69,7 +69,7 @@ type literal struct {
 
 // take returns the text of a single value. It reports other kinds of nodes.
 func (r *reader) take(n *yaml.Node, want string) (literal, bool) {
-	if n.Kind == yaml.ScalarNode && !isBlank(n) {
+	if n.Kind == yaml.ScalarNode && !isNull(n) {
 		return literalOf(n), true
 	}
 	r.wrongKind(n, want)

@@ -77,7 +77,7 @@ var fixes = []struct {
 	{part: "unexpected end of stream", fix: "close the quotes", atStart: true},
 	{part: "could not find expected ':'", fix: "write `key: value`, with a space after the colon", atStart: true},
 	{part: "tab character", fix: "indent with spaces"},
-	{part: "cannot start any token", fix: "indent with spaces, and put a value that begins with a sign in quotes"},
+	{part: "cannot start any token", fix: "put a value that begins with this sign in quotes. If the line begins with a tab, use spaces"},
 	{part: "mapping values are not allowed", fix: "write one `key: value` to a line, at the column of its neighbours. Put a value with a colon in quotes"},
 	{part: "expected key", fix: "check that this line begins at the same column as its neighbours"},
 	{part: "expected '-' indicator", fix: "check that this line begins at the same column as its neighbours"},
