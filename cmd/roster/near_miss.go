@@ -1,11 +1,13 @@
 package main
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"roster/proto/spelling"
 )
@@ -61,6 +63,24 @@ func didYouMean(found *cobra.Command, args []string) string {
 	return "\n  did you mean " + strings.Join(meant[:min(len(meant), mostGuesses)], " or ") + "?"
 }
 
+// didYouMeanFlag is like didYouMean, for an error about a flag that a command does not have.
+func didYouMeanFlag(cmd *cobra.Command, err error) string {
+	unknown, is := errors.AsType[*pflag.NotExistError](err)
+	if !is {
+		return ""
+	}
+	var names []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	if near, found := spelling.Nearest(unknown.GetSpecifiedName(), names); found {
+		return "\n  did you mean `--" + near + "`?"
+	}
+	return ""
+}
+
 // nearMisses returns the commands that have the longest phrase with which a line begins.
 func nearMisses(found *cobra.Command, args []string) []*cobra.Command {
 	names := commandNames{byPhrase: map[string][]*cobra.Command{}, words: map[string]bool{}}
@@ -73,10 +93,28 @@ func nearMisses(found *cobra.Command, args []string) []*cobra.Command {
 	}
 	for length := len(typed); length >= max(shortest, 1); length-- {
 		if meant := names.byPhrase[phraseOf(typed[:length])]; meant != nil {
-			return meant
+			return byLikeness(meant, typed)
 		}
 	}
 	return nil
+}
+
+// byLikeness puts first the commands whose names have most of the typed words. Among those, the
+// commands of the group that was typed come first.
+func byLikeness(commands []*cobra.Command, typed []string) []*cobra.Command {
+	likeness := func(cmd *cobra.Command) (points int) {
+		path := pathOf(cmd)
+		for _, word := range path {
+			if slices.Contains(typed, word) {
+				points += 2
+			}
+		}
+		if path[0] == typed[0] {
+			points++
+		}
+		return points
+	}
+	return slices.SortedStableFunc(slices.Values(commands), func(a, b *cobra.Command) int { return likeness(b) - likeness(a) })
 }
 
 func pathOf(cmd *cobra.Command) []string { return strings.Fields(cmd.CommandPath())[1:] }

@@ -113,7 +113,7 @@ func checkSubcommand(cmd *cobra.Command, args []string) error {
 
 // explainFlagError adds a fix. In `roster apply -f FILE`, the flag is unknown only because the command is.
 func explainFlagError(cmd *cobra.Command, err error) error {
-	err = fmt.Errorf("%w\n  `%s --help` lists the flags", err, cmd.CommandPath())
+	err = fmt.Errorf("%w\n  `%s --help` lists the flags%s", err, cmd.CommandPath(), didYouMeanFlag(cmd, err))
 	switch before := cmd.Flags().Args(); {
 	case !isGroup(cmd):
 		return err
