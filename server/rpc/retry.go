@@ -71,7 +71,9 @@ func (l *LeaderClient) withLeader(caller context.Context, policy retryPolicy, do
 		if policy != reads {
 			maybe = maybe || unknown || sent() && (broke || ctx.Err() != nil)
 		}
-		again := broke && !(maybe && policy == once) || errors.Is(err, raftnode.ErrNotLeader) || rpcerror.Is(err, rpcerror.NotLeader)
+		notLeader := errors.Is(err, raftnode.ErrNotLeader) || rpcerror.Is(err, rpcerror.NotLeader)
+		mayRepeat := !maybe || policy != once
+		again := notLeader || broke && mayRepeat
 		switch {
 		case maybe && (!again || ctx.Err() != nil):
 			return unknownOutcome(policy, err)

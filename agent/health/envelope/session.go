@@ -45,7 +45,7 @@ func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advi
 	if e.GetService() == lmtp {
 		hello = "LHLO "
 	}
-	if _, err := s.Ask(hello + cmp.Or(to.Hello, "probe.roster.invalid")); err != nil {
+	if _, err := s.Ask(hello + cmp.Or(to.Hello, probe.HelloName)); err != nil {
 		return judge(e, smtpreply.Hello, err)
 	}
 	if to.onlyGreets {

@@ -15,8 +15,8 @@ import (
 const (
 	// goodbye is the timeout of the QUIT or LOGOUT command.
 	goodbye = time.Second
-	// helloName is the probe's name in SMTP and LMTP.
-	helloName = "probe.roster.invalid"
+	// HelloName is the probe's name in SMTP and LMTP.
+	HelloName = "probe.roster.invalid"
 )
 
 // Session is a connection to a server that has sent its greeting. It uses TLS
@@ -43,7 +43,7 @@ func (p *Prober) dial(ctx context.Context, e *v1.Endpoint) (*Session, error) {
 		return raw, err
 	}
 	conn, err := mailclient.Dial(ctx, mailclient.Config{
-		Service: e.GetService(), Address: address(e), Dial: noted, Hello: helloName,
+		Service: e.GetService(), Address: address(e), Dial: noted, Hello: HelloName,
 		Header: mailclient.Header{Version: e.GetProxyProtocol(), Local: true},
 	})
 	if err != nil {
