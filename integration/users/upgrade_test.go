@@ -1,6 +1,7 @@
 package users
 
 import (
+	"strings"
 	"testing"
 
 	"roster/fsm"
@@ -34,7 +35,10 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 		s.upgrade(third)
 		s.outage("the reloads", func() { // a reload can cut a delivery
 			for _, h := range s.nodes {
+				before := h.sh("echo $(grep -lsx -e imap -e imap-login /proc/[0-9]*/comm)")
 				h.sh("doveadm reload")
+				// Dovecot ends the old processes some seconds later.
+				h.until("for old in " + strings.TrimSpace(before) + "; do test ! -e $old || exit 1; done")
 				h.until("roster agent check")
 				s.serve(10)
 			}
