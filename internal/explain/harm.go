@@ -15,11 +15,13 @@ var effects = []string{
 	reasons.EffectNotStarted,
 	reasons.EffectServed,
 	reasons.EffectTaskWaits,
+	reasons.EffectOneAddress,
 	reasons.EffectMayBeSlow,
 	reasons.EffectMailWaits,
 	reasons.EffectBelowFloor,
 	reasons.EffectUnknown,
 	reasons.EffectMayFail,
+	reasons.EffectExposed,
 	reasons.EffectMailAtRisk,
 	reasons.MailboxesAway,
 	reasons.UsersOffline,
@@ -45,6 +47,12 @@ func WorstEffect(all ...*v1.Reason) (worst *v1.Reason) {
 // FailsClients reports whether an effect says that clients fail, or that some may.
 func FailsClients(effect *v1.Reason) bool {
 	return Is(effect, reasons.EffectMayFail, reasons.MailboxesAway, reasons.UsersOffline, reasons.EffectUnserved)
+}
+
+// Unsafe reports whether a finding is about an unsafe state: mail runs, but it may be damaged, or is open to
+// abuse. Roster refuses to create such a state. It leaves one that exists, since a refusal would stop mail.
+func Unsafe(f *v1.Finding) bool {
+	return AnyIs(f.GetEffects(), reasons.EffectMailAtRisk, reasons.EffectExposed, reasons.EffectOneAddress)
 }
 
 // AnyIs reports whether one of some effects has one of the codes.

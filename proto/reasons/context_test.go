@@ -40,8 +40,8 @@ var leads = map[string][]string{
 	"the maintenance cannot work on mail-3:":  {DaemonIsExternal, HostNeededForQuorum, NoBootID},
 	"The maintenance of mail-3 waits:":        {AgentLags, DaemonsStillRun, LeadershipMoves, MemberNotBack, NotRebooted, OutageWaits},
 	"Users:": {
-		EffectBelowFloor, EffectMailAtRisk, EffectMailWaits, EffectMayBeSlow, EffectMayFail, EffectNone, EffectNotStarted,
-		EffectServed, EffectTaskWaits, EffectUnknown, EffectUnserved,
+		EffectBelowFloor, EffectExposed, EffectMailAtRisk, EffectMailWaits, EffectMayBeSlow, EffectMayFail, EffectNone, EffectNotStarted,
+		EffectOneAddress, EffectServed, EffectTaskWaits, EffectUnknown, EffectUnserved,
 	},
 	"Cause of an incident:":                  {IncidentDrain, IncidentMaintenance},
 	"In the timeline of an incident:":        {IncidentClientsMoved, IncidentEffect, IncidentNoticed, IncidentOver, IncidentRecovery},

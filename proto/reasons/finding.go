@@ -11,6 +11,8 @@ const (
 	EffectUnknown    = "EFFECT_UNKNOWN"
 	EffectMailWaits  = "EFFECT_MAIL_WAITS"
 	EffectMailAtRisk = "EFFECT_MAIL_AT_RISK"
+	EffectExposed    = "EFFECT_EXPOSED"
+	EffectOneAddress = "EFFECT_ONE_ADDRESS"
 	EffectTaskWaits  = "EFFECT_TASK_WAITS"
 	EffectNotStarted = "EFFECT_NOT_STARTED"
 
@@ -38,6 +40,8 @@ var findingTexts = map[string]string{
 	EffectUnknown:    `unknown; Roster cannot see {{if .routes}}where clients are sent{{else}}{{with .nodes}}whether {{subject . "still serves" "still serve"}}{{else}}which nodes serve{{end}}{{end}}`,
 	EffectMailWaits:  `{{with .messages}}{{plural . "queued message"}} may be delayed{{else}}mail may not be delivered{{end}}`,
 	EffectMailAtRisk: `mailboxes may be damaged`,
+	EffectExposed:    `strangers may get in, or read passwords`,
+	EffectOneAddress: `the mail server sees one address for all clients, so one client can slow or lock out the others`,
 	EffectTaskWaits:  `the jobs of {{list .services}} are delayed`,
 	EffectNotStarted: `not affected yet; {{subject .services "is" "are"}} starting for the first time`,
 

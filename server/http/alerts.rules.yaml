@@ -46,6 +46,13 @@ groups:
         annotations:
           summary: no node is ready for {{ $labels.service }}
           description: Nobody serves {{ $labels.service }}.
+      - alert: RosterUnsafe
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_unsafe and on(job, instance) roster_current == 1) == 1
+        for: 1m
+        labels: {severity: page, state: degraded}
+        annotations:
+          summary: mail may be damaged, or is open to abuse
+          description: Mail keeps running, but its setup is not safe. `roster status` names the cause and the fix.
       - alert: RosterVerifyFails
         expr: |
           max by (job, cluster, verifier) (

@@ -18,7 +18,7 @@ import (
 var healthy = map[string]int{
 	"roster_leader_known{": 1, `roster_status{state="floor_broken",`: 0, `roster_status{state="degraded",`: 0,
 	`roster_service_ready_nodes{service="imap",`: 2, `roster_service_floor{service="imap",`: 1, "roster_leader_changes{": 0, "roster_mail_certificate_warnings{": 0,
-	"roster_offline_user_groups{": 0, `roster_verify_ok{verifier="office",`: 1,
+	"roster_offline_user_groups{": 0, "roster_unsafe{": 0, `roster_verify_ok{verifier="office",`: 1,
 	"roster_freezes{": 0, "roster_safe_mode{": 0, "roster_certificates_expiring{": 0, "roster_plans_pending{": 0, "roster_canary_failed{": 0,
 	`roster_rollout{state="paused",`: 0, "roster_survives_unkept{": 0, `roster_members{state="silent",`: 0, `roster_members{state="diverged",`: 0,
 }
@@ -36,6 +36,7 @@ var troubles = map[string]map[string]int{
 	"RosterDegraded":              {`roster_status{state="degraded",`: 1},
 	"RosterCertificateExpires":    {"roster_certificates_expiring{": 1},
 	"RosterUsersOffline":          {"roster_offline_user_groups{": 64},
+	"RosterUnsafe":                {"roster_unsafe{": 1},
 	"RosterVerifyFails":           {`roster_verify_ok{verifier="office",`: 0},
 	"RosterMailCertificate":       {"roster_mail_certificate_warnings{": 1},
 	"RosterPlanWaits":             {"roster_plans_pending{": 1},

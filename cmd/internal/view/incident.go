@@ -125,6 +125,8 @@ var effectWords = map[string]string{
 	reasons.EffectUnknown:    "unknown",
 	reasons.EffectMayFail:    "some errors",
 	reasons.EffectMailAtRisk: "mail at risk",
+	reasons.EffectExposed:    "open to strangers",
+	reasons.EffectOneAddress: "maybe slow",
 	reasons.MailboxesAway:    "some offline",
 	reasons.EffectUnserved:   "outage",
 }

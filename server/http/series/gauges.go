@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -51,6 +52,7 @@ func (g gauges) collect(f Member, s *v1.Status) {
 		g.put("service_floor_in_force", "Fewest ready nodes that are kept at the moment.", float64(row.GetFloorInForce()), "service", name)
 		g.put("service_stand_in_nodes", "Nodes that stand in for others with it.", float64(len(row.GetStandIns())), "service", name)
 	}
+	g.put("unsafe", "1 if mail may be damaged, or is open to abuse.", flag(slices.ContainsFunc(s.GetFindings(), explain.Unsafe)))
 	g.serviceHealth(s)
 	nodes, drained, stranded, uncounted := map[string]int{}, 0.0, 0.0, 0.0
 	for _, n := range s.GetNodes() {
