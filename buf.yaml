@@ -10,3 +10,6 @@ lint:
     - COMMENT_SERVICE
 breaking:
   use: [FILE]
+  ignore_only:
+    # A key of the agent's config becomes `optional` when its default becomes true. Files stay valid.
+    FIELD_SAME_CARDINALITY: [proto/roster/file/v1/agent.proto]

@@ -71,6 +71,7 @@ func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 		checkText("daemon of "+s.GetName(), s.GetDaemon(), maxName),
 		checkText("driver of "+s.GetName(), s.GetDriver(), maxName),
 		checkText("storage of "+s.GetName(), s.GetStorage(), maxName),
+		checkText("store for the deliveries of "+s.GetName(), s.GetDeliversTo(), maxName),
 	); err != nil {
 		return nil, err
 	}
@@ -97,7 +98,7 @@ func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 	return &v1.ServiceClaim{
 		Name: interned(s.GetName()), ChangeMode: mode, Daemon: interned(s.GetDaemon()),
 		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(), Task: s.GetTask(), UserProxy: s.GetUserProxy(),
-		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(),
+		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(), DeliversTo: s.GetDeliversTo(),
 	}, nil
 }
 

@@ -36,7 +36,7 @@ func TestNoFieldOfAnAgentsClaimsIsForgotten(t *testing.T) {
 	claims := &v1.NodeClaims{
 		Region: "a", Zone: "b", Labels: map[string]string{"c": "d"}, Capacity: 1, Mode: v1.AgentMode_AGENT_MODE_OBSERVE, BalancerAddress: "192.0.2.1:7403",
 		Services: []*v1.ServiceClaim{{
-			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "e", Storage: "f", LocalQueue: true, AlwaysOn: true, Task: true, UserProxy: true,
+			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "e", Storage: "f", LocalQueue: true, AlwaysOn: true, Task: true, UserProxy: true, DeliversTo: "g",
 			Endpoints: []*v1.Endpoint{{Host: "g", Port: 143}}, Driver: "h", NeverStop: true,
 		}},
 	}

@@ -160,6 +160,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.DecidePlan.service":               {schema: schema.Fifth},
 	"roster.store.v1.Command.note_sessions":            {schema: schema.Fifth},
 	"roster.v1.Topology.stores":                        {schema: schema.Fifth},
+	"roster.v1.ServiceClaim.delivers_to":               {schema: schema.Sixth},
+	"roster.v1.UserReport.gave_up":                     {schema: schema.Sixth},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

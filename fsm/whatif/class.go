@@ -129,7 +129,7 @@ func (r *rules) key(n *v1.Node) string {
 		if claim.GetDaemon() != "" || claim.GetStorage() != "" || claim.GetAlwaysOn() || claim.GetNeverStop() {
 			write(claim.GetChangeMode(), claim.GetDaemon(), claim.GetStorage(), claim.GetAlwaysOn(), claim.GetNeverStop())
 		}
-		b.WriteByte(0)
+		b.WriteString("\x00" + claim.GetDeliversTo() + "\x00")
 	}
 	for _, t := range n.GetBackoffs() {
 		write(t.GetService(), t.GetFailures(), t.GetLastFailureTime().AsTime().UnixNano())

@@ -39,7 +39,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Id: "node-1", Instance: "i", Region: "a", Zone: "a1", Labels: labels, Capacity: 100, Mode: v1.AgentMode_AGENT_MODE_ACT,
 		State: v1.NodeState_NODE_STATE_SUSPECT, StateChangeTime: at, ReturnTime: at, Flaps: 1, RegisterTime: at,
 		Claims: &v1.NodeClaims{Region: "a", Zone: "a1", Labels: labels, Capacity: 100, Mode: v1.AgentMode_AGENT_MODE_ACT, BalancerAddress: ":1", Services: []*v1.ServiceClaim{{
-			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "d", Storage: "local", LocalQueue: true, AlwaysOn: true, Task: true, UserProxy: true,
+			Name: "imap", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Daemon: "d", Storage: "local", LocalQueue: true, AlwaysOn: true, Task: true, UserProxy: true, DeliversTo: "local",
 			Endpoints: []*v1.Endpoint{{}}, Driver: "exec", NeverStop: true,
 		}}},
 		Settings: &v1.NodeSettings{

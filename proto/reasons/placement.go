@@ -20,6 +20,8 @@ const (
 	StandInForFloor      = "STAND_IN_FOR_FLOOR"
 	StandInStays         = "STAND_IN_STAYS"
 	StandInHasMailboxes  = "STAND_IN_HAS_MAILBOXES"
+	StorageMissing       = "STORAGE_MISSING"
+	DeliversElsewhere    = "DELIVERS_ELSEWHERE"
 	NodeCameBack         = "NODE_CAME_BACK"
 	ServiceReadyRecently = "SERVICE_READY_RECENTLY"
 	PoolHasOpenSlots     = "POOL_HAS_OPEN_SLOTS"
@@ -96,6 +98,10 @@ var placementTexts = map[string]string{
 	StandInForMember: `{{with .details}}{{join . "; "}}; {{end}}this node` + chosen,
 	StandInForFloor: `{{.service}} needs {{plural .floor "node"}} {{if .sick}}to take the clients of its sick nodes{{else}}for its floor{{end}}{{with .part}} in {{part .}}{{end}}` +
 		`{{with .details}}, but {{join . "; "}}{{end}}; this node` + chosen,
+	StorageMissing: `{{nodes . "does" "do"}} not say where the mailboxes are, so users may find different mail on each node; ` +
+		"fix: give the daemon `storage` in the agent's config, with `local` or the name of a store that other nodes use too, and reload the agent",
+	DeliversElsewhere: `{{nodes .}} would deliver mail into other mailboxes than the nodes that have the service now; ` +
+		"fix: if its MTA passes each message to the right host, write `routes_mail: true` in the agent's config",
 	StandInHasMailboxes:  `the node keeps {{.service}}, because no other node has these mailboxes`,
 	StandInStays:         `the stand-in stays until pool {{.pool}} has all its nodes`,
 	NodeCameBack:         `{{.node}} came back recently{{if and .failures (ne .failures "1")}} after {{.failures}} failures{{end}}, and must stay up until {{.until}}` + inLeft,

@@ -3,6 +3,7 @@ package reasons
 // The users of Dovecot on shared files.
 const (
 	UsersMixed        = "USERS_MIXED"
+	SecondDovecot     = "SECOND_DOVECOT"
 	UsersOffline      = "USERS_OFFLINE"
 	UsersMove         = "USERS_MOVE"
 	UsersArrive       = "USERS_ARRIVE"
@@ -32,18 +33,21 @@ const (
 )
 
 const (
-	userShare   = `{{.percent}} % of the users of store {{.store}}`
+	userShare      = `{{.percent}} % of the users of store {{.store}}`
+	keepUsersApart = "add the lines that `roster agent check` prints to Dovecot's config, and give its pool `users: by-name`; " +
+		"or, if your own proxy keeps each user on one node, write `user_proxy: true` in the agent's config"
 	fenceByHand = "power the host off" + thenConfirm
 	thenConfirm = ", and only then run `roster node fenced {{if .node}}{{.node}}{{else if several .nodes}}NODE{{else}}{{.nodes}}{{end}}`; " +
 		"if the host is still on, that command corrupts mailboxes"
 )
 
 var userTexts = map[string]string{
-	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open the same user's mailbox; ` +
-		"fix: give its pool `users: by-name`, or, if your own proxy keeps each user on one node, write `user_proxy: true` in the agent's config{{with .nodes}} on {{list .}}{{end}}",
-	UsersOffline: userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
-	UsersMove:    userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
-	UsersArrive:  `other nodes are taking these users over`,
+	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open the same user's mailbox; fix: ` +
+		"{{if .asked}}let `users` begin, which needs each node of the store up and activated{{else}}" + keepUsersApart + "{{with .nodes}} on {{list .}}{{end}}{{end}}",
+	SecondDovecot: `{{nodes .}} must not serve beside another node, because two Dovecots corrupt the mailboxes that they share; fix: ` + keepUsersApart,
+	UsersOffline:  userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
+	UsersMove:     userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
+	UsersArrive:   `other nodes are taking these users over`,
 	UsersRegroup: `all clients of store {{.store}} are disconnected one time; afterwards ` +
 		`{{if .on}}only one node opens each user's mailbox{{else}}every node may open every mailbox, and that corrupts mailboxes unless a proxy keeps each user on one node{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, although the topology does not say so; fix: apply a topology with that key, or with `users: off`",

@@ -223,6 +223,9 @@ type ServiceClaim struct {
 	Task bool `protobuf:"varint,11,opt,name=task,proto3" json:"task,omitempty"`
 	// The config says that a proxy keeps each user on one node.
 	UserProxy bool `protobuf:"varint,12,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
+	// The store into which its daemon delivers mail on this host, as in `storage`.
+	// Empty if it passes all mail on, or keeps the mailboxes itself.
+	DeliversTo string `protobuf:"bytes,30,opt,name=delivers_to,json=deliversTo,proto3" json:"delivers_to,omitempty"`
 	// Addresses at which it answers while it serves.
 	Endpoints []*Endpoint `protobuf:"bytes,5,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// Name of the driver that runs it, for people.
@@ -318,6 +321,13 @@ func (x *ServiceClaim) GetUserProxy() bool {
 		return x.UserProxy
 	}
 	return false
+}
+
+func (x *ServiceClaim) GetDeliversTo() string {
+	if x != nil {
+		return x.DeliversTo
+	}
+	return ""
 }
 
 func (x *ServiceClaim) GetEndpoints() []*Endpoint {
@@ -3357,7 +3367,7 @@ var File_roster_v1_node_proto protoreflect.FileDescriptor
 
 const file_roster_v1_node_proto_rawDesc = "" +
 	"\n" +
-	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x16roster/v1/health.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\xe7\x02\n" +
+	"\x14roster/v1/node.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x16roster/v1/health.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/reason.proto\"\x88\x03\n" +
 	"\fServiceClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x126\n" +
 	"\vchange_mode\x18\x02 \x01(\x0e2\x15.roster.v1.ChangeModeR\n" +
@@ -3370,7 +3380,9 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	" \x01(\bR\balwaysOn\x12\x12\n" +
 	"\x04task\x18\v \x01(\bR\x04task\x12\x1d\n" +
 	"\n" +
-	"user_proxy\x18\f \x01(\bR\tuserProxy\x121\n" +
+	"user_proxy\x18\f \x01(\bR\tuserProxy\x12\x1f\n" +
+	"\vdelivers_to\x18\x1e \x01(\tR\n" +
+	"deliversTo\x121\n" +
 	"\tendpoints\x18\x05 \x03(\v2\x13.roster.v1.EndpointR\tendpoints\x12\x16\n" +
 	"\x06driver\x18\x06 \x01(\tR\x06driver\x12\x1d\n" +
 	"\n" +

@@ -517,8 +517,10 @@ type UserReport struct {
 	FenceTimeout *durationpb.Duration `protobuf:"bytes,20,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
 	// The parts of `error`.
 	ErrorDiagnosis *Diagnosis `protobuf:"bytes,21,opt,name=error_diagnosis,json=errorDiagnosis,proto3" json:"error_diagnosis,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The host shuts down. It has closed all groups, and opens none under this ticket.
+	GaveUp        bool `protobuf:"varint,22,opt,name=gave_up,json=gaveUp,proto3" json:"gave_up,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UserReport) Reset() {
@@ -696,6 +698,13 @@ func (x *UserReport) GetErrorDiagnosis() *Diagnosis {
 		return x.ErrorDiagnosis
 	}
 	return nil
+}
+
+func (x *UserReport) GetGaveUp() bool {
+	if x != nil {
+		return x.GaveUp
+	}
+	return false
 }
 
 // UserGuard says whether a Dovecot refuses the users of other nodes.
@@ -1137,7 +1146,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xca\a\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xe3\a\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1163,7 +1172,8 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"fenceTests\x12(\n" +
 	"\x10fence_test_error\x18\x13 \x01(\tR\x0efenceTestError\x12>\n" +
 	"\rfence_timeout\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x12=\n" +
-	"\x0ferror_diagnosis\x18\x15 \x01(\v2\x14.roster.v1.DiagnosisR\x0eerrorDiagnosis\x1a:\n" +
+	"\x0ferror_diagnosis\x18\x15 \x01(\v2\x14.roster.v1.DiagnosisR\x0eerrorDiagnosis\x12\x17\n" +
+	"\agave_up\x18\x16 \x01(\bR\x06gaveUp\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +

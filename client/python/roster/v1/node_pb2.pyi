@@ -155,6 +155,7 @@ class ServiceClaim(google.protobuf.message.Message):
     ALWAYS_ON_FIELD_NUMBER: builtins.int
     TASK_FIELD_NUMBER: builtins.int
     USER_PROXY_FIELD_NUMBER: builtins.int
+    DELIVERS_TO_FIELD_NUMBER: builtins.int
     ENDPOINTS_FIELD_NUMBER: builtins.int
     DRIVER_FIELD_NUMBER: builtins.int
     NEVER_STOP_FIELD_NUMBER: builtins.int
@@ -185,6 +186,11 @@ class ServiceClaim(google.protobuf.message.Message):
     user_proxy: builtins.bool
     """The config says that a proxy keeps each user on one node."""
 
+    delivers_to: typing.Text
+    """The store into which its daemon delivers mail on this host, as in `storage`.
+    Empty if it passes all mail on, or keeps the mailboxes itself.
+    """
+
     @property
     def endpoints(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.endpoint_pb2.Endpoint]:
         """Addresses at which it answers while it serves."""
@@ -207,11 +213,12 @@ class ServiceClaim(google.protobuf.message.Message):
         always_on: builtins.bool = ...,
         task: builtins.bool = ...,
         user_proxy: builtins.bool = ...,
+        delivers_to: typing.Text = ...,
         endpoints: typing.Optional[typing.Iterable[roster.v1.endpoint_pb2.Endpoint]] = ...,
         driver: typing.Text = ...,
         never_stop: builtins.bool = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["always_on",b"always_on","change_mode",b"change_mode","daemon",b"daemon","driver",b"driver","endpoints",b"endpoints","local_queue",b"local_queue","name",b"name","never_stop",b"never_stop","storage",b"storage","task",b"task","user_proxy",b"user_proxy"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["always_on",b"always_on","change_mode",b"change_mode","daemon",b"daemon","delivers_to",b"delivers_to","driver",b"driver","endpoints",b"endpoints","local_queue",b"local_queue","name",b"name","never_stop",b"never_stop","storage",b"storage","task",b"task","user_proxy",b"user_proxy"]) -> None: ...
 global___ServiceClaim = ServiceClaim
 
 class NodeClaims(google.protobuf.message.Message):

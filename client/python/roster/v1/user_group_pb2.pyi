@@ -287,6 +287,7 @@ class UserReport(google.protobuf.message.Message):
     FENCE_TEST_ERROR_FIELD_NUMBER: builtins.int
     FENCE_TIMEOUT_FIELD_NUMBER: builtins.int
     ERROR_DIAGNOSIS_FIELD_NUMBER: builtins.int
+    GAVE_UP_FIELD_NUMBER: builtins.int
     store: typing.Text
     ticket: typing.Text
     """Random. It changes at each boot, and a table counts only if it names it."""
@@ -351,6 +352,9 @@ class UserReport(google.protobuf.message.Message):
     def error_diagnosis(self) -> roster.v1.reason_pb2.Diagnosis:
         """The parts of `error`."""
         pass
+    gave_up: builtins.bool
+    """The host shuts down. It has closed all groups, and opens none under this ticket."""
+
     def __init__(self,
         *,
         store: typing.Text = ...,
@@ -374,9 +378,10 @@ class UserReport(google.protobuf.message.Message):
         fence_test_error: typing.Text = ...,
         fence_timeout: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
         error_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
+        gave_up: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["error_diagnosis",b"error_diagnosis","fence_timeout",b"fence_timeout","guard",b"guard"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","store",b"store","ticket",b"ticket","version",b"version"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","gave_up",b"gave_up","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","store",b"store","ticket",b"ticket","version",b"version"]) -> None: ...
 global___UserReport = UserReport
 
 class UserGuard(google.protobuf.message.Message):

@@ -65,8 +65,8 @@ type AgentConfig struct {
 	// The time limit of `fence` and of `fence_test`, from 10s to 15m. Default 1m.
 	FenceTimeout *durationpb.Duration `protobuf:"bytes,18,opt,name=fence_timeout,json=fenceTimeout,proto3" json:"fence_timeout,omitempty"`
 	// Admits only the nodes of the store to the ports of `peer_address`, with
-	// nftables.
-	ProtectPeerPorts bool `protobuf:"varint,19,opt,name=protect_peer_ports,json=protectPeerPorts,proto3" json:"protect_peer_ports,omitempty"`
+	// nftables. Default true.
+	ProtectPeerPorts *bool `protobuf:"varint,19,opt,name=protect_peer_ports,json=protectPeerPorts,proto3,oneof" json:"protect_peer_ports,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -228,8 +228,8 @@ func (x *AgentConfig) GetFenceTimeout() *durationpb.Duration {
 }
 
 func (x *AgentConfig) GetProtectPeerPorts() bool {
-	if x != nil {
-		return x.ProtectPeerPorts
+	if x != nil && x.ProtectPeerPorts != nil {
+		return *x.ProtectPeerPorts
 	}
 	return false
 }
@@ -347,6 +347,9 @@ type DaemonConfig struct {
 	Sender *SenderConfig `protobuf:"bytes,79,opt,name=sender,proto3" json:"sender,omitempty"`
 	// For Dovecot on a shared store: a proxy keeps each user on one node.
 	UserProxy bool `protobuf:"varint,80,opt,name=user_proxy,json=userProxy,proto3" json:"user_proxy,omitempty"`
+	// For an MTA beside mailboxes: it passes each message to the host that has the
+	// recipient's mailbox. Without this, it serves only the store of its own host.
+	RoutesMail bool `protobuf:"varint,95,opt,name=routes_mail,json=routesMail,proto3" json:"routes_mail,omitempty"`
 	// The name that probes ask for (SNI), if the daemon has several certificates.
 	// Default: the endpoint's host.
 	CertificateName string `protobuf:"bytes,81,opt,name=certificate_name,json=certificateName,proto3" json:"certificate_name,omitempty"`
@@ -552,6 +555,13 @@ func (x *DaemonConfig) GetSender() *SenderConfig {
 func (x *DaemonConfig) GetUserProxy() bool {
 	if x != nil {
 		return x.UserProxy
+	}
+	return false
+}
+
+func (x *DaemonConfig) GetRoutesMail() bool {
+	if x != nil {
+		return x.RoutesMail
 	}
 	return false
 }
@@ -1589,7 +1599,7 @@ var File_roster_file_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xc1\x06\n" +
+	"\x1aroster/file/v1/agent.proto\x12\x0eroster.file.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/node.proto\"\xdd\x06\n" +
 	"\vAgentConfig\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x10\n" +
 	"\x03dir\x18\x02 \x01(\tR\x03dir\x12\x18\n" +
@@ -1612,14 +1622,15 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05fence\x18\x10 \x03(\tR\x05fence\x12\x1d\n" +
 	"\n" +
 	"fence_test\x18\x11 \x03(\tR\tfenceTest\x12>\n" +
-	"\rfence_timeout\x18\x12 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x12,\n" +
-	"\x12protect_peer_ports\x18\x13 \x01(\bR\x10protectPeerPorts\x1a9\n" +
+	"\rfence_timeout\x18\x12 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x121\n" +
+	"\x12protect_peer_ports\x18\x13 \x01(\bH\x00R\x10protectPeerPorts\x88\x01\x01\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x15\n" +
+	"\x13_protect_peer_ports\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\x8b\b\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xac\b\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1650,7 +1661,9 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x06reload\x18N \x03(\tR\x06reload\x124\n" +
 	"\x06sender\x18O \x01(\v2\x1c.roster.file.v1.SenderConfigR\x06sender\x12\x1d\n" +
 	"\n" +
-	"user_proxy\x18P \x01(\bR\tuserProxy\x12)\n" +
+	"user_proxy\x18P \x01(\bR\tuserProxy\x12\x1f\n" +
+	"\vroutes_mail\x18_ \x01(\bR\n" +
+	"routesMail\x12)\n" +
 	"\x10certificate_name\x18Q \x01(\tR\x0fcertificateName\x12!\n" +
 	"\fpeer_address\x18R \x01(\tR\vpeerAddressB\x0f\n" +
 	"\r_keep_running\"_\n" +
@@ -1839,6 +1852,7 @@ func file_roster_file_v1_agent_proto_init() {
 	if File_roster_file_v1_agent_proto != nil {
 		return
 	}
+	file_roster_file_v1_agent_proto_msgTypes[0].OneofWrappers = []any{}
 	file_roster_file_v1_agent_proto_msgTypes[2].OneofWrappers = []any{}
 	file_roster_file_v1_agent_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
