@@ -34,6 +34,13 @@ const (
 	maxFlowDomains  = 32
 )
 
+// Limits for the addresses that a daemon trusts, and for a certificate that signs itself, in bytes.
+const (
+	maxTrustLists    = 16
+	maxTrustNetworks = 64
+	maxSelfSigned    = 4096
+)
+
 // CleanDaemons bounds an agent's reports on its daemons, removes control characters from them,
 // and sorts them. It changes the reports that it gets.
 func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
@@ -48,6 +55,7 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		r.VersionError, r.Certificates = clip(r.GetVersionError()), cleanCertificates(r.GetCertificates())
 		cleanSender(r.GetSender())
 		cleanFlow(r.GetFlow())
+		cleanTrust(r.GetTrust())
 		r.Users = cleanUsers(r.GetUsers())
 		if use := r.GetStoreUse(); use != nil {
 			short(&use.Store, &use.Series, &use.Ticket)
@@ -78,6 +86,20 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 	}
 	slices.SortStableFunc(all, func(a, b *v1.DaemonReport) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return slices.CompactFunc(all, func(a, b *v1.DaemonReport) bool { return a.GetName() == b.GetName() })
+}
+
+func cleanTrust(t *v1.AddressTrust) {
+	if t == nil {
+		return
+	}
+	t.Incomplete = t.GetIncomplete() || len(t.GetLists()) > maxTrustLists
+	t.Lists = t.GetLists()[:min(len(t.GetLists()), maxTrustLists)]
+	t.UnguardedPorts = t.GetUnguardedPorts()[:min(len(t.GetUnguardedPorts()), maxServices)]
+	for _, l := range t.GetLists() {
+		t.Incomplete = t.GetIncomplete() || len(l.GetNetworks()) > maxTrustNetworks
+		l.Setting, l.Networks = clip(l.GetSetting()), cleanTexts(l.GetNetworks(), maxTrustNetworks, maxIdentity)
+		l.Ports = l.GetPorts()[:min(len(l.GetPorts()), maxServices)]
+	}
 }
 
 func cleanFlow(f *v1.MailFlow) {
@@ -115,6 +137,9 @@ func cleanCertificates(all []*v1.MailCertificate) []*v1.MailCertificate {
 		c.Ports, c.Names = c.GetPorts()[:min(len(c.GetPorts()), maxServices)], cleanTexts(c.GetNames(), maxDNSNames, MaxText)
 		c.File, c.FileError, c.ReloadError, c.Unknown = clip(c.GetFile()), clip(c.GetFileError()), clip(c.GetReloadError()), clip(c.GetUnknown())
 		clipParts(c.GetReloadDiagnosis(), c.GetUnknownDiagnosis())
+		if len(c.GetSelfSigned()) > maxSelfSigned {
+			c.SelfSigned = nil
+		}
 		if c.GetBeginTime().CheckValid() != nil || c.GetEndTime().CheckValid() != nil {
 			c.BeginTime, c.EndTime = nil, nil
 		}

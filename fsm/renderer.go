@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -16,13 +17,19 @@ const (
 	maxUnusableNodes   = 4096
 )
 
+// Limits for the risks of a balancer, and for the backends or nodes of one risk.
+const (
+	maxRisks     = 16
+	maxRiskNames = 100
+)
+
 // Renderers returns the last report of each renderer, sorted by name.
 func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(false)) }
 
 // reportRenderer stores a renderer's report. Another user cannot report under the same name, since
 // that would hide a failure.
 func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
-	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText), checkUnusable(c.GetUnusable()))
+	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText), checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()))
 	if err != nil {
 		return invalid(err)
 	}
@@ -35,7 +42,7 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 		return refused(codeAlreadyExists, reasons.RendererExists, "name", c.GetName(), "identity", before.GetActor())
 	}
 	d.renderers.put(&v1.Renderer{
-		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(),
+		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(), Risks: c.GetRisks(),
 		Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
 	})
 	return &storev1.Result{Changed: true}
@@ -55,6 +62,23 @@ func checkUnusable(all []*v1.UnusableServers) error {
 	}
 	if len(all) > maxUnusableEntries || nodes > maxUnusableNodes {
 		return fmt.Errorf("unusable has %d entries with %d nodes; at most %d with %d", len(all), nodes, maxUnusableEntries, maxUnusableNodes)
+	}
+	return nil
+}
+
+func checkRisks(all []*v1.BalancerRisk) error {
+	if len(all) > maxRisks {
+		return fmt.Errorf("risks has %d entries; at most %d", len(all), maxRisks)
+	}
+	for _, risk := range all {
+		if most := max(len(risk.GetBackends()), len(risk.GetNodes())); most > maxRiskNames {
+			return fmt.Errorf("a risk has %d backends or nodes; at most %d", most, maxRiskNames)
+		}
+		for _, text := range slices.Concat(risk.GetBackends(), risk.GetNodes(), []string{risk.GetDetail()}) {
+			if err := checkText("risks", text, MaxText); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }

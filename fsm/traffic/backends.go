@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"roster/internal/health"
+	traits "roster/internal/mail/service"
 	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
@@ -48,7 +49,18 @@ func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(), AgentCapability: n.GetAgentCapability(),
 		Assigned: node.Assignment(n, service) != nil, Verdict: node.Verdict(n, service),
 		GetsClients: r.GetsClients(n, service), Weight: r.Weight(n, service, 0),
+		Trust: node.Daemon(n, claim.GetDaemon()).GetTrust(), Certificates: webCertificates(n, claim),
 	}
+}
+
+// webCertificates returns what a balancer needs to verify a web service. It verifies no other service.
+func webCertificates(n *v1.Node, claim *v1.ServiceClaim) []*v1.MailCertificate {
+	if !traits.Of(claim.GetName()).Web {
+		return nil
+	}
+	return slice.Map(node.Daemon(n, claim.GetDaemon()).GetCertificates(), func(c *v1.MailCertificate) *v1.MailCertificate {
+		return &v1.MailCertificate{Ports: c.GetPorts(), Names: c.GetNames(), SelfSigned: c.GetSelfSigned()}
+	})
 }
 
 // regions returns the regions that have names in DNS, sorted.

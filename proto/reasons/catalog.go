@@ -27,6 +27,7 @@ var catalogs = []map[string]string{
 	noticeTexts,
 	dnsTexts,
 	rendererTexts,
+	balancerTexts,
 	verifierTexts,
 	figureTexts,
 	daemonTexts,

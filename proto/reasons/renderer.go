@@ -5,7 +5,6 @@ const (
 	RendererFailing     = "RENDERER_FAILING"
 	RendererSilent      = "RENDERER_SILENT"
 	RendererLockedOut   = "RENDERER_LOCKED_OUT"
-	BalancerSendsPlain  = "BALANCER_SENDS_PLAIN"
 	RendererExists      = "RENDERER_EXISTS"
 	RendererOfOtherHost = "RENDERER_OF_OTHER_HOST"
 	NoRenderer          = "NO_SUCH_RENDERER"
@@ -17,7 +16,6 @@ var rendererTexts = map[string]string{
 	RendererFailing:     `the balancer {{.name}} does not use the current config from Roster`,
 	RendererSilent:      "the balancer {{.name}} may have an old config, because roster-render on its host has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
 	RendererLockedOut:   "the balancer {{.name}} gets no new config, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
-	BalancerSendsPlain:  "the balancer {{.name}} sends the passwords of JMAP and WebDAV to nodes without TLS; fix: follow docs/operate/traffic.md#tls-for-jmap-and-webdav; the note at the top of its config says what is missing",
 	RendererExists:      "{{.identity}} already uses the balancer name {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
 	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
 	NoRenderer:          `no balancer has reported with the name {{.name}}`,

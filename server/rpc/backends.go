@@ -64,7 +64,9 @@ func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRenderer
 	if refusal := refuseRendererName(b.Machine.State(), r.GetName(), auth.Caller(ctx)); refusal != nil {
 		return nil, rpcerror.FromRefusal(refusal)
 	}
-	command := &storev1.ReportRenderer{Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable(), PlainToNodes: r.GetPlainToNodes()}
+	command := &storev1.ReportRenderer{
+		Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable(), PlainToNodes: r.GetPlainToNodes(), Risks: r.GetRisks(),
+	}
 	b.Machine.State().DropNewerFields(command)
 	result, err := b.Leader.writeOnce(ctx, command)
 	if err != nil {

@@ -24,6 +24,78 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// RiskKind says why it is unsafe for a balancer to use a node or a port.
+type RiskKind int32
+
+const (
+	RiskKind_RISK_KIND_UNSPECIFIED RiskKind = 0
+	// The daemon trusts the balancer's address, and gets no PROXY header.
+	RiskKind_RISK_KIND_TRUSTED RiskKind = 1
+	// The daemon gets no PROXY header, and may trust the balancer's address.
+	RiskKind_RISK_KIND_TRUST_UNKNOWN RiskKind = 2
+	// The daemon sees the balancer's address for all clients.
+	RiskKind_RISK_KIND_ONE_ADDRESS RiskKind = 3
+	// The passwords of web clients cross the network without TLS.
+	RiskKind_RISK_KIND_PLAIN_PASSWORDS RiskKind = 4
+	// The balancer cannot verify the node's certificate.
+	RiskKind_RISK_KIND_UNVERIFIED RiskKind = 5
+	// One port leads to nodes with different stores.
+	RiskKind_RISK_KIND_MIXED_STORES RiskKind = 6
+	// Nothing says which store gets a port.
+	RiskKind_RISK_KIND_WHICH_STORE RiskKind = 7
+)
+
+// Enum value maps for RiskKind.
+var (
+	RiskKind_name = map[int32]string{
+		0: "RISK_KIND_UNSPECIFIED",
+		1: "RISK_KIND_TRUSTED",
+		2: "RISK_KIND_TRUST_UNKNOWN",
+		3: "RISK_KIND_ONE_ADDRESS",
+		4: "RISK_KIND_PLAIN_PASSWORDS",
+		5: "RISK_KIND_UNVERIFIED",
+		6: "RISK_KIND_MIXED_STORES",
+		7: "RISK_KIND_WHICH_STORE",
+	}
+	RiskKind_value = map[string]int32{
+		"RISK_KIND_UNSPECIFIED":     0,
+		"RISK_KIND_TRUSTED":         1,
+		"RISK_KIND_TRUST_UNKNOWN":   2,
+		"RISK_KIND_ONE_ADDRESS":     3,
+		"RISK_KIND_PLAIN_PASSWORDS": 4,
+		"RISK_KIND_UNVERIFIED":      5,
+		"RISK_KIND_MIXED_STORES":    6,
+		"RISK_KIND_WHICH_STORE":     7,
+	}
+)
+
+func (x RiskKind) Enum() *RiskKind {
+	p := new(RiskKind)
+	*p = x
+	return p
+}
+
+func (x RiskKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RiskKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_backend_proto_enumTypes[0].Descriptor()
+}
+
+func (RiskKind) Type() protoreflect.EnumType {
+	return &file_roster_v1_backend_proto_enumTypes[0]
+}
+
+func (x RiskKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RiskKind.Descriptor instead.
+func (RiskKind) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{0}
+}
+
 // Traffic says which nodes get new clients. It is computed from one state.
 type Traffic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -226,8 +298,13 @@ type BackendServer struct {
 	Software string `protobuf:"bytes,10,opt,name=software,proto3" json:"software,omitempty"`
 	// As in Node. 0 if the member does not say.
 	AgentCapability uint32 `protobuf:"varint,11,opt,name=agent_capability,json=agentCapability,proto3" json:"agent_capability,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As in DaemonReport.
+	Trust *AddressTrust `protobuf:"bytes,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	// Only for a service that speaks HTTP, and only with ports, names and
+	// self_signed.
+	Certificates  []*MailCertificate `protobuf:"bytes,41,rep,name=certificates,proto3" json:"certificates,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BackendServer) Reset() {
@@ -335,6 +412,20 @@ func (x *BackendServer) GetAgentCapability() uint32 {
 		return x.AgentCapability
 	}
 	return 0
+}
+
+func (x *BackendServer) GetTrust() *AddressTrust {
+	if x != nil {
+		return x.Trust
+	}
+	return nil
+}
+
+func (x *BackendServer) GetCertificates() []*MailCertificate {
+	if x != nil {
+		return x.Certificates
+	}
+	return nil
 }
 
 // Which member may answer.
@@ -559,7 +650,8 @@ type Renderer struct {
 	ReportTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
 	Unusable   []*UnusableServers     `protobuf:"bytes,5,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	// The balancer ends the TLS of web clients, and uses none to some nodes.
-	PlainToNodes  bool `protobuf:"varint,6,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	PlainToNodes  bool            `protobuf:"varint,6,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	Risks         []*BalancerRisk `protobuf:"bytes,7,rep,name=risks,proto3" json:"risks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -636,6 +728,94 @@ func (x *Renderer) GetPlainToNodes() bool {
 	return false
 }
 
+func (x *Renderer) GetRisks() []*BalancerRisk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+// BalancerRisk is one unsafe part of a balancer's config.
+type BalancerRisk struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  RiskKind               `protobuf:"varint,1,opt,name=kind,proto3,enum=roster.v1.RiskKind" json:"kind,omitempty"`
+	// The config leaves that part out. Otherwise it keeps the part, because the
+	// config before it had it.
+	LeftOut bool `protobuf:"varint,2,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
+	// At most 100 of each.
+	Backends []string `protobuf:"bytes,3,rep,name=backends,proto3" json:"backends,omitempty"`
+	Nodes    []string `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// One line of at most 512 bytes: a setting, an error, or the flags to give.
+	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalancerRisk) Reset() {
+	*x = BalancerRisk{}
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalancerRisk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalancerRisk) ProtoMessage() {}
+
+func (x *BalancerRisk) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalancerRisk.ProtoReflect.Descriptor instead.
+func (*BalancerRisk) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *BalancerRisk) GetKind() RiskKind {
+	if x != nil {
+		return x.Kind
+	}
+	return RiskKind_RISK_KIND_UNSPECIFIED
+}
+
+func (x *BalancerRisk) GetLeftOut() bool {
+	if x != nil {
+		return x.LeftOut
+	}
+	return false
+}
+
+func (x *BalancerRisk) GetBackends() []string {
+	if x != nil {
+		return x.Backends
+	}
+	return nil
+}
+
+func (x *BalancerRisk) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *BalancerRisk) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 // UnusableServers names ready nodes that a balancer cannot use for a service.
 type UnusableServers struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -649,7 +829,7 @@ type UnusableServers struct {
 
 func (x *UnusableServers) Reset() {
 	*x = UnusableServers{}
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +841,7 @@ func (x *UnusableServers) String() string {
 func (*UnusableServers) ProtoMessage() {}
 
 func (x *UnusableServers) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +854,7 @@ func (x *UnusableServers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnusableServers.ProtoReflect.Descriptor instead.
 func (*UnusableServers) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UnusableServers) GetService() string {
@@ -707,14 +887,16 @@ type ReportRendererRequest struct {
 	// At most 64 entries, with 4,096 nodes together.
 	Unusable []*UnusableServers `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	// As in Renderer. Members ignore it before schema 5.
-	PlainToNodes  bool `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	PlainToNodes bool `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	// At most 16. Members ignore them before schema 6.
+	Risks         []*BalancerRisk `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportRendererRequest) Reset() {
 	*x = ReportRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +908,7 @@ func (x *ReportRendererRequest) String() string {
 func (*ReportRendererRequest) ProtoMessage() {}
 
 func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +921,7 @@ func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererRequest.ProtoReflect.Descriptor instead.
 func (*ReportRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportRendererRequest) GetName() string {
@@ -770,6 +952,13 @@ func (x *ReportRendererRequest) GetPlainToNodes() bool {
 	return false
 }
 
+func (x *ReportRendererRequest) GetRisks() []*BalancerRisk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
 // The index of the report.
 type ReportRendererResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -780,7 +969,7 @@ type ReportRendererResponse struct {
 
 func (x *ReportRendererResponse) Reset() {
 	*x = ReportRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +981,7 @@ func (x *ReportRendererResponse) String() string {
 func (*ReportRendererResponse) ProtoMessage() {}
 
 func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +994,7 @@ func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererResponse.ProtoReflect.Descriptor instead.
 func (*ReportRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReportRendererResponse) GetIndex() uint64 {
@@ -826,7 +1015,7 @@ type ForgetRendererRequest struct {
 
 func (x *ForgetRendererRequest) Reset() {
 	*x = ForgetRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +1027,7 @@ func (x *ForgetRendererRequest) String() string {
 func (*ForgetRendererRequest) ProtoMessage() {}
 
 func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +1040,7 @@ func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForgetRendererRequest) GetRequestId() string {
@@ -878,7 +1067,7 @@ type ForgetRendererResponse struct {
 
 func (x *ForgetRendererResponse) Reset() {
 	*x = ForgetRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[12]
+	mi := &file_roster_v1_backend_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1079,7 @@ func (x *ForgetRendererResponse) String() string {
 func (*ForgetRendererResponse) ProtoMessage() {}
 
 func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[12]
+	mi := &file_roster_v1_backend_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1092,7 @@ func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForgetRendererResponse) GetIndex() uint64 {
@@ -917,7 +1106,7 @@ var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18roster/v1/endpoint.proto\x1a\x18roster/v1/topology.proto\"\xd9\x01\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\xd9\x01\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
@@ -933,7 +1122,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
 	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\x12\x1f\n" +
 	"\vmixes_users\x18\x06 \x01(\bR\n" +
-	"mixesUsers\"\xfd\x02\n" +
+	"mixesUsers\"\xec\x03\n" +
 	"\rBackendServer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
@@ -946,7 +1135,9 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x06weight\x18\t \x01(\rR\x06weight\x12\x1a\n" +
 	"\bsoftware\x18\n" +
 	" \x01(\tR\bsoftware\x12)\n" +
-	"\x10agent_capability\x18\v \x01(\rR\x0fagentCapability\"*\n" +
+	"\x10agent_capability\x18\v \x01(\rR\x0fagentCapability\x12-\n" +
+	"\x05trust\x18( \x01(\v2\x17.roster.v1.AddressTrustR\x05trust\x12>\n" +
+	"\fcertificates\x18) \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\"*\n" +
 	"\x12GetBackendsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"Y\n" +
 	"\x13GetBackendsResponse\x12,\n" +
@@ -959,7 +1150,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xe9\x01\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\x98\x02\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
@@ -967,16 +1158,24 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\vreport_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"reportTime\x126\n" +
 	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
-	"\x0eplain_to_nodes\x18\x06 \x01(\bR\fplainToNodes\"W\n" +
+	"\x0eplain_to_nodes\x18\x06 \x01(\bR\fplainToNodes\x12-\n" +
+	"\x05risks\x18\a \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\"\x9c\x01\n" +
+	"\fBalancerRisk\x12'\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x13.roster.v1.RiskKindR\x04kind\x12\x19\n" +
+	"\bleft_out\x18\x02 \x01(\bR\aleftOut\x12\x1a\n" +
+	"\bbackends\x18\x03 \x03(\tR\bbackends\x12\x14\n" +
+	"\x05nodes\x18\x04 \x03(\tR\x05nodes\x12\x16\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\"W\n" +
 	"\x0fUnusableServers\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xa3\x01\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xd2\x01\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
-	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\".\n" +
+	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
+	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\".\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +
@@ -984,7 +1183,16 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\".\n" +
 	"\x16ForgetRendererResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index2\xf1\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index*\xe4\x01\n" +
+	"\bRiskKind\x12\x19\n" +
+	"\x15RISK_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11RISK_KIND_TRUSTED\x10\x01\x12\x1b\n" +
+	"\x17RISK_KIND_TRUST_UNKNOWN\x10\x02\x12\x19\n" +
+	"\x15RISK_KIND_ONE_ADDRESS\x10\x03\x12\x1d\n" +
+	"\x19RISK_KIND_PLAIN_PASSWORDS\x10\x04\x12\x18\n" +
+	"\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n" +
+	"\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n" +
+	"\x15RISK_KIND_WHICH_STORE\x10\a2\xf1\x02\n" +
 	"\x0eBackendService\x12Q\n" +
 	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01\x12Z\n" +
@@ -1003,50 +1211,60 @@ func file_roster_v1_backend_proto_rawDescGZIP() []byte {
 	return file_roster_v1_backend_proto_rawDescData
 }
 
-var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_roster_v1_backend_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_roster_v1_backend_proto_goTypes = []any{
-	(*Traffic)(nil),                // 0: roster.v1.Traffic
-	(*Backend)(nil),                // 1: roster.v1.Backend
-	(*BackendServer)(nil),          // 2: roster.v1.BackendServer
-	(*GetBackendsRequest)(nil),     // 3: roster.v1.GetBackendsRequest
-	(*GetBackendsResponse)(nil),    // 4: roster.v1.GetBackendsResponse
-	(*WatchBackendsRequest)(nil),   // 5: roster.v1.WatchBackendsRequest
-	(*WatchBackendsResponse)(nil),  // 6: roster.v1.WatchBackendsResponse
-	(*Renderer)(nil),               // 7: roster.v1.Renderer
-	(*UnusableServers)(nil),        // 8: roster.v1.UnusableServers
-	(*ReportRendererRequest)(nil),  // 9: roster.v1.ReportRendererRequest
-	(*ReportRendererResponse)(nil), // 10: roster.v1.ReportRendererResponse
-	(*ForgetRendererRequest)(nil),  // 11: roster.v1.ForgetRendererRequest
-	(*ForgetRendererResponse)(nil), // 12: roster.v1.ForgetRendererResponse
-	(*Dns)(nil),                    // 13: roster.v1.Dns
-	(*Endpoint)(nil),               // 14: roster.v1.Endpoint
-	(Verdict)(0),                   // 15: roster.v1.Verdict
-	(*timestamppb.Timestamp)(nil),  // 16: google.protobuf.Timestamp
+	(RiskKind)(0),                  // 0: roster.v1.RiskKind
+	(*Traffic)(nil),                // 1: roster.v1.Traffic
+	(*Backend)(nil),                // 2: roster.v1.Backend
+	(*BackendServer)(nil),          // 3: roster.v1.BackendServer
+	(*GetBackendsRequest)(nil),     // 4: roster.v1.GetBackendsRequest
+	(*GetBackendsResponse)(nil),    // 5: roster.v1.GetBackendsResponse
+	(*WatchBackendsRequest)(nil),   // 6: roster.v1.WatchBackendsRequest
+	(*WatchBackendsResponse)(nil),  // 7: roster.v1.WatchBackendsResponse
+	(*Renderer)(nil),               // 8: roster.v1.Renderer
+	(*BalancerRisk)(nil),           // 9: roster.v1.BalancerRisk
+	(*UnusableServers)(nil),        // 10: roster.v1.UnusableServers
+	(*ReportRendererRequest)(nil),  // 11: roster.v1.ReportRendererRequest
+	(*ReportRendererResponse)(nil), // 12: roster.v1.ReportRendererResponse
+	(*ForgetRendererRequest)(nil),  // 13: roster.v1.ForgetRendererRequest
+	(*ForgetRendererResponse)(nil), // 14: roster.v1.ForgetRendererResponse
+	(*Dns)(nil),                    // 15: roster.v1.Dns
+	(*Endpoint)(nil),               // 16: roster.v1.Endpoint
+	(Verdict)(0),                   // 17: roster.v1.Verdict
+	(*AddressTrust)(nil),           // 18: roster.v1.AddressTrust
+	(*MailCertificate)(nil),        // 19: roster.v1.MailCertificate
+	(*timestamppb.Timestamp)(nil),  // 20: google.protobuf.Timestamp
 }
 var file_roster_v1_backend_proto_depIdxs = []int32{
-	1,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	13, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
-	2,  // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	14, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	15, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	0,  // 5: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	0,  // 6: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	16, // 7: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
-	8,  // 8: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
-	8,  // 9: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
-	3,  // 10: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	5,  // 11: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	9,  // 12: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	11, // 13: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
-	4,  // 14: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	6,  // 15: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	10, // 16: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	12, // 17: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
-	14, // [14:18] is the sub-list for method output_type
-	10, // [10:14] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	2,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
+	15, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
+	3,  // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
+	16, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	17, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	18, // 5: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
+	19, // 6: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
+	1,  // 7: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	1,  // 8: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	20, // 9: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	10, // 10: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
+	9,  // 11: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
+	0,  // 12: roster.v1.BalancerRisk.kind:type_name -> roster.v1.RiskKind
+	10, // 13: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
+	9,  // 14: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
+	4,  // 15: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	6,  // 16: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	11, // 17: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	13, // 18: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	5,  // 19: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	7,  // 20: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	12, // 21: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	14, // 22: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	19, // [19:23] is the sub-list for method output_type
+	15, // [15:19] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }
@@ -1054,20 +1272,23 @@ func file_roster_v1_backend_proto_init() {
 	if File_roster_v1_backend_proto != nil {
 		return
 	}
+	file_roster_v1_daemon_proto_init()
 	file_roster_v1_endpoint_proto_init()
+	file_roster_v1_mail_certificate_proto_init()
 	file_roster_v1_topology_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_backend_proto_rawDesc), len(file_roster_v1_backend_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   13,
+			NumEnums:      1,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_roster_v1_backend_proto_goTypes,
 		DependencyIndexes: file_roster_v1_backend_proto_depIdxs,
+		EnumInfos:         file_roster_v1_backend_proto_enumTypes,
 		MessageInfos:      file_roster_v1_backend_proto_msgTypes,
 	}.Build()
 	File_roster_v1_backend_proto = out.File

@@ -69,8 +69,10 @@ type DaemonReport struct {
 	// The daemon has a local queue, and the agent cannot see whether it delivers a
 	// message now. So a maintenance cannot keep that queue.
 	DeliveriesUnknown bool `protobuf:"varint,19,opt,name=deliveries_unknown,json=deliveriesUnknown,proto3" json:"deliveries_unknown,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Null unless the agent knows where this mail server keeps such settings.
+	Trust         *AddressTrust `protobuf:"bytes,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DaemonReport) Reset() {
@@ -236,6 +238,164 @@ func (x *DaemonReport) GetDeliveriesUnknown() bool {
 	return false
 }
 
+func (x *DaemonReport) GetTrust() *AddressTrust {
+	if x != nil {
+		return x.Trust
+	}
+	return nil
+}
+
+// AddressTrust says which addresses a daemon trusts more than strangers. A
+// balancer with such an address passes that trust on to all its clients, unless
+// it sends a PROXY header.
+type AddressTrust struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 16.
+	Lists []*TrustList `protobuf:"bytes,1,rep,name=lists,proto3" json:"lists,omitempty"`
+	// The daemon may trust further addresses, which the agent could not read.
+	Incomplete bool `protobuf:"varint,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// The daemon expects the header from its next start on. Until then, it does
+	// not ban or limit the balancers.
+	AwaitsHeader bool `protobuf:"varint,3,opt,name=awaits_header,json=awaitsHeader,proto3" json:"awaits_header,omitempty"`
+	// Ports that take a PROXY header from any host, since their firewall rule is
+	// missing.
+	UnguardedPorts []uint32 `protobuf:"varint,4,rep,packed,name=unguarded_ports,json=unguardedPorts,proto3" json:"unguarded_ports,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AddressTrust) Reset() {
+	*x = AddressTrust{}
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddressTrust) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddressTrust) ProtoMessage() {}
+
+func (x *AddressTrust) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddressTrust.ProtoReflect.Descriptor instead.
+func (*AddressTrust) Descriptor() ([]byte, []int) {
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AddressTrust) GetLists() []*TrustList {
+	if x != nil {
+		return x.Lists
+	}
+	return nil
+}
+
+func (x *AddressTrust) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
+func (x *AddressTrust) GetAwaitsHeader() bool {
+	if x != nil {
+		return x.AwaitsHeader
+	}
+	return false
+}
+
+func (x *AddressTrust) GetUnguardedPorts() []uint32 {
+	if x != nil {
+		return x.UnguardedPorts
+	}
+	return nil
+}
+
+// TrustList is one setting of a daemon that lists addresses.
+type TrustList struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Such as mynetworks.
+	Setting string `protobuf:"bytes,1,opt,name=setting,proto3" json:"setting,omitempty"`
+	// The ports at which it is in force, sorted.
+	Ports []uint32 `protobuf:"varint,2,rep,packed,name=ports,proto3" json:"ports,omitempty"`
+	// At most 64. The first one that has an address decides. One that begins
+	// with ! is not trusted.
+	Networks []string `protobuf:"bytes,3,rep,name=networks,proto3" json:"networks,omitempty"`
+	// It has a balancer from the agent's `balancer.allow`.
+	HasBalancer   bool `protobuf:"varint,4,opt,name=has_balancer,json=hasBalancer,proto3" json:"has_balancer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrustList) Reset() {
+	*x = TrustList{}
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrustList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrustList) ProtoMessage() {}
+
+func (x *TrustList) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrustList.ProtoReflect.Descriptor instead.
+func (*TrustList) Descriptor() ([]byte, []int) {
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TrustList) GetSetting() string {
+	if x != nil {
+		return x.Setting
+	}
+	return ""
+}
+
+func (x *TrustList) GetPorts() []uint32 {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *TrustList) GetNetworks() []string {
+	if x != nil {
+		return x.Networks
+	}
+	return nil
+}
+
+func (x *TrustList) GetHasBalancer() bool {
+	if x != nil {
+		return x.HasBalancer
+	}
+	return false
+}
+
 // PushShards says for which accounts a node sends push. Stalwart divides the
 // accounts into shards, and each process of a shard sends all its pushes.
 type PushShards struct {
@@ -253,7 +413,7 @@ type PushShards struct {
 
 func (x *PushShards) Reset() {
 	*x = PushShards{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -265,7 +425,7 @@ func (x *PushShards) String() string {
 func (*PushShards) ProtoMessage() {}
 
 func (x *PushShards) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -278,7 +438,7 @@ func (x *PushShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushShards.ProtoReflect.Descriptor instead.
 func (*PushShards) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PushShards) GetTotal() uint32 {
@@ -321,7 +481,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +493,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +506,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StoreUse) GetStore() string {
@@ -390,7 +550,7 @@ type StoreAnswer struct {
 
 func (x *StoreAnswer) Reset() {
 	*x = StoreAnswer{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[3]
+	mi := &file_roster_v1_daemon_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -402,7 +562,7 @@ func (x *StoreAnswer) String() string {
 func (*StoreAnswer) ProtoMessage() {}
 
 func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[3]
+	mi := &file_roster_v1_daemon_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -415,7 +575,7 @@ func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreAnswer.ProtoReflect.Descriptor instead.
 func (*StoreAnswer) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StoreAnswer) GetTicket() string {
@@ -436,7 +596,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\x8f\x06\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xbe\x06\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -458,7 +618,20 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\x06sender\x18\x10 \x01(\v2\x11.roster.v1.SenderR\x06sender\x12+\n" +
 	"\x05users\x18\x11 \x01(\v2\x15.roster.v1.UserReportR\x05users\x12'\n" +
 	"\x04flow\x18\x12 \x01(\v2\x13.roster.v1.MailFlowR\x04flow\x12-\n" +
-	"\x12deliveries_unknown\x18\x13 \x01(\bR\x11deliveriesUnknown\"_\n" +
+	"\x12deliveries_unknown\x18\x13 \x01(\bR\x11deliveriesUnknown\x12-\n" +
+	"\x05trust\x18( \x01(\v2\x17.roster.v1.AddressTrustR\x05trust\"\xa8\x01\n" +
+	"\fAddressTrust\x12*\n" +
+	"\x05lists\x18\x01 \x03(\v2\x14.roster.v1.TrustListR\x05lists\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x02 \x01(\bR\n" +
+	"incomplete\x12#\n" +
+	"\rawaits_header\x18\x03 \x01(\bR\fawaitsHeader\x12'\n" +
+	"\x0funguarded_ports\x18\x04 \x03(\rR\x0eunguardedPorts\"z\n" +
+	"\tTrustList\x12\x18\n" +
+	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
+	"\x05ports\x18\x02 \x03(\rR\x05ports\x12\x1a\n" +
+	"\bnetworks\x18\x03 \x03(\tR\bnetworks\x12!\n" +
+	"\fhas_balancer\x18\x04 \x01(\bR\vhasBalancer\"_\n" +
 	"\n" +
 	"PushShards\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x16\n" +
@@ -485,35 +658,39 @@ func file_roster_v1_daemon_proto_rawDescGZIP() []byte {
 	return file_roster_v1_daemon_proto_rawDescData
 }
 
-var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_roster_v1_daemon_proto_goTypes = []any{
 	(*DaemonReport)(nil),      // 0: roster.v1.DaemonReport
-	(*PushShards)(nil),        // 1: roster.v1.PushShards
-	(*StoreUse)(nil),          // 2: roster.v1.StoreUse
-	(*StoreAnswer)(nil),       // 3: roster.v1.StoreAnswer
-	(*QueueSummary)(nil),      // 4: roster.v1.QueueSummary
-	(*QueueMoveProgress)(nil), // 5: roster.v1.QueueMoveProgress
-	(*QueueHandover)(nil),     // 6: roster.v1.QueueHandover
-	(*MailCertificate)(nil),   // 7: roster.v1.MailCertificate
-	(*Sender)(nil),            // 8: roster.v1.Sender
-	(*UserReport)(nil),        // 9: roster.v1.UserReport
-	(*MailFlow)(nil),          // 10: roster.v1.MailFlow
+	(*AddressTrust)(nil),      // 1: roster.v1.AddressTrust
+	(*TrustList)(nil),         // 2: roster.v1.TrustList
+	(*PushShards)(nil),        // 3: roster.v1.PushShards
+	(*StoreUse)(nil),          // 4: roster.v1.StoreUse
+	(*StoreAnswer)(nil),       // 5: roster.v1.StoreAnswer
+	(*QueueSummary)(nil),      // 6: roster.v1.QueueSummary
+	(*QueueMoveProgress)(nil), // 7: roster.v1.QueueMoveProgress
+	(*QueueHandover)(nil),     // 8: roster.v1.QueueHandover
+	(*MailCertificate)(nil),   // 9: roster.v1.MailCertificate
+	(*Sender)(nil),            // 10: roster.v1.Sender
+	(*UserReport)(nil),        // 11: roster.v1.UserReport
+	(*MailFlow)(nil),          // 12: roster.v1.MailFlow
 }
 var file_roster_v1_daemon_proto_depIdxs = []int32{
-	4,  // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
-	5,  // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
-	2,  // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
-	6,  // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
-	1,  // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
-	7,  // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
-	8,  // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
-	9,  // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
-	10, // 8: roster.v1.DaemonReport.flow:type_name -> roster.v1.MailFlow
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	6,  // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
+	7,  // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
+	4,  // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
+	8,  // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
+	3,  // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
+	9,  // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
+	10, // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
+	11, // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
+	12, // 8: roster.v1.DaemonReport.flow:type_name -> roster.v1.MailFlow
+	1,  // 9: roster.v1.DaemonReport.trust:type_name -> roster.v1.AddressTrust
+	2,  // 10: roster.v1.AddressTrust.lists:type_name -> roster.v1.TrustList
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_daemon_proto_init() }
@@ -531,7 +708,7 @@ func file_roster_v1_daemon_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_daemon_proto_rawDesc), len(file_roster_v1_daemon_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -5,14 +5,73 @@ isort:skip_file
 import builtins
 import google.protobuf.descriptor
 import google.protobuf.internal.containers
+import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import google.protobuf.timestamp_pb2
+import roster.v1.daemon_pb2
 import roster.v1.endpoint_pb2
+import roster.v1.mail_certificate_pb2
 import roster.v1.topology_pb2
 import typing
 import typing_extensions
 
 DESCRIPTOR: google.protobuf.descriptor.FileDescriptor
+
+class _RiskKind:
+    ValueType = typing.NewType('ValueType', builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+class _RiskKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_RiskKind.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    RISK_KIND_UNSPECIFIED: _RiskKind.ValueType  # 0
+    RISK_KIND_TRUSTED: _RiskKind.ValueType  # 1
+    """The daemon trusts the balancer's address, and gets no PROXY header."""
+
+    RISK_KIND_TRUST_UNKNOWN: _RiskKind.ValueType  # 2
+    """The daemon gets no PROXY header, and may trust the balancer's address."""
+
+    RISK_KIND_ONE_ADDRESS: _RiskKind.ValueType  # 3
+    """The daemon sees the balancer's address for all clients."""
+
+    RISK_KIND_PLAIN_PASSWORDS: _RiskKind.ValueType  # 4
+    """The passwords of web clients cross the network without TLS."""
+
+    RISK_KIND_UNVERIFIED: _RiskKind.ValueType  # 5
+    """The balancer cannot verify the node's certificate."""
+
+    RISK_KIND_MIXED_STORES: _RiskKind.ValueType  # 6
+    """One port leads to nodes with different stores."""
+
+    RISK_KIND_WHICH_STORE: _RiskKind.ValueType  # 7
+    """Nothing says which store gets a port."""
+
+class RiskKind(_RiskKind, metaclass=_RiskKindEnumTypeWrapper):
+    """RiskKind says why it is unsafe for a balancer to use a node or a port."""
+    pass
+
+RISK_KIND_UNSPECIFIED: RiskKind.ValueType  # 0
+RISK_KIND_TRUSTED: RiskKind.ValueType  # 1
+"""The daemon trusts the balancer's address, and gets no PROXY header."""
+
+RISK_KIND_TRUST_UNKNOWN: RiskKind.ValueType  # 2
+"""The daemon gets no PROXY header, and may trust the balancer's address."""
+
+RISK_KIND_ONE_ADDRESS: RiskKind.ValueType  # 3
+"""The daemon sees the balancer's address for all clients."""
+
+RISK_KIND_PLAIN_PASSWORDS: RiskKind.ValueType  # 4
+"""The passwords of web clients cross the network without TLS."""
+
+RISK_KIND_UNVERIFIED: RiskKind.ValueType  # 5
+"""The balancer cannot verify the node's certificate."""
+
+RISK_KIND_MIXED_STORES: RiskKind.ValueType  # 6
+"""One port leads to nodes with different stores."""
+
+RISK_KIND_WHICH_STORE: RiskKind.ValueType  # 7
+"""Nothing says which store gets a port."""
+
+global___RiskKind = RiskKind
+
 
 class Traffic(google.protobuf.message.Message):
     """Traffic says which nodes get new clients. It is computed from one state."""
@@ -114,6 +173,8 @@ class BackendServer(google.protobuf.message.Message):
     WEIGHT_FIELD_NUMBER: builtins.int
     SOFTWARE_FIELD_NUMBER: builtins.int
     AGENT_CAPABILITY_FIELD_NUMBER: builtins.int
+    TRUST_FIELD_NUMBER: builtins.int
+    CERTIFICATES_FIELD_NUMBER: builtins.int
     node: typing.Text
     region: typing.Text
     daemon: typing.Text
@@ -138,6 +199,16 @@ class BackendServer(google.protobuf.message.Message):
     agent_capability: builtins.int
     """As in Node. 0 if the member does not say."""
 
+    @property
+    def trust(self) -> roster.v1.daemon_pb2.AddressTrust:
+        """As in DaemonReport."""
+        pass
+    @property
+    def certificates(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.mail_certificate_pb2.MailCertificate]:
+        """Only for a service that speaks HTTP, and only with ports, names and
+        self_signed.
+        """
+        pass
     def __init__(self,
         *,
         node: typing.Text = ...,
@@ -151,8 +222,11 @@ class BackendServer(google.protobuf.message.Message):
         weight: builtins.int = ...,
         software: typing.Text = ...,
         agent_capability: builtins.int = ...,
+        trust: typing.Optional[roster.v1.daemon_pb2.AddressTrust] = ...,
+        certificates: typing.Optional[typing.Iterable[roster.v1.mail_certificate_pb2.MailCertificate]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","balancer_address",b"balancer_address","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","node",b"node","region",b"region","software",b"software","verdict",b"verdict","weight",b"weight"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["trust",b"trust"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","balancer_address",b"balancer_address","certificates",b"certificates","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","node",b"node","region",b"region","software",b"software","trust",b"trust","verdict",b"verdict","weight",b"weight"]) -> None: ...
 global___BackendServer = BackendServer
 
 class GetBackendsRequest(google.protobuf.message.Message):
@@ -228,6 +302,7 @@ class Renderer(google.protobuf.message.Message):
     REPORT_TIME_FIELD_NUMBER: builtins.int
     UNUSABLE_FIELD_NUMBER: builtins.int
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
+    RISKS_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Why the balancer does not run the current file. Empty if it does."""
@@ -240,6 +315,8 @@ class Renderer(google.protobuf.message.Message):
     plain_to_nodes: builtins.bool
     """The balancer ends the TLS of web clients, and uses none to some nodes."""
 
+    @property
+    def risks(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerRisk]: ...
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -248,10 +325,45 @@ class Renderer(google.protobuf.message.Message):
         report_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         unusable: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         plain_to_nodes: builtins.bool = ...,
+        risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["report_time",b"report_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","report_time",b"report_time","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","report_time",b"report_time","risks",b"risks","unusable",b"unusable"]) -> None: ...
 global___Renderer = Renderer
+
+class BalancerRisk(google.protobuf.message.Message):
+    """BalancerRisk is one unsafe part of a balancer's config."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    KIND_FIELD_NUMBER: builtins.int
+    LEFT_OUT_FIELD_NUMBER: builtins.int
+    BACKENDS_FIELD_NUMBER: builtins.int
+    NODES_FIELD_NUMBER: builtins.int
+    DETAIL_FIELD_NUMBER: builtins.int
+    kind: global___RiskKind.ValueType
+    left_out: builtins.bool
+    """The config leaves that part out. Otherwise it keeps the part, because the
+    config before it had it.
+    """
+
+    @property
+    def backends(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """At most 100 of each."""
+        pass
+    @property
+    def nodes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
+    detail: typing.Text
+    """One line of at most 512 bytes: a setting, an error, or the flags to give."""
+
+    def __init__(self,
+        *,
+        kind: global___RiskKind.ValueType = ...,
+        left_out: builtins.bool = ...,
+        backends: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        nodes: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        detail: typing.Text = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["backends",b"backends","detail",b"detail","kind",b"kind","left_out",b"left_out","nodes",b"nodes"]) -> None: ...
+global___BalancerRisk = BalancerRisk
 
 class UnusableServers(google.protobuf.message.Message):
     """UnusableServers names ready nodes that a balancer cannot use for a service."""
@@ -281,6 +393,7 @@ class ReportRendererRequest(google.protobuf.message.Message):
     FAILURE_FIELD_NUMBER: builtins.int
     UNUSABLE_FIELD_NUMBER: builtins.int
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
+    RISKS_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Empty, or one line of at most 512 bytes."""
@@ -292,14 +405,19 @@ class ReportRendererRequest(google.protobuf.message.Message):
     plain_to_nodes: builtins.bool
     """As in Renderer. Members ignore it before schema 5."""
 
+    @property
+    def risks(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerRisk]:
+        """At most 16. Members ignore them before schema 6."""
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
         failure: typing.Text = ...,
         unusable: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         plain_to_nodes: builtins.bool = ...,
+        risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","risks",b"risks","unusable",b"unusable"]) -> None: ...
 global___ReportRendererRequest = ReportRendererRequest
 
 class ReportRendererResponse(google.protobuf.message.Message):

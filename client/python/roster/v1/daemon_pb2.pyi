@@ -37,6 +37,7 @@ class DaemonReport(google.protobuf.message.Message):
     USERS_FIELD_NUMBER: builtins.int
     FLOW_FIELD_NUMBER: builtins.int
     DELIVERIES_UNKNOWN_FIELD_NUMBER: builtins.int
+    TRUST_FIELD_NUMBER: builtins.int
     name: typing.Text
     """As in ServiceClaim.daemon."""
 
@@ -111,6 +112,10 @@ class DaemonReport(google.protobuf.message.Message):
     message now. So a maintenance cannot keep that queue.
     """
 
+    @property
+    def trust(self) -> global___AddressTrust:
+        """Null unless the agent knows where this mail server keeps such settings."""
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -132,10 +137,82 @@ class DaemonReport(google.protobuf.message.Message):
         users: typing.Optional[roster.v1.user_group_pb2.UserReport] = ...,
         flow: typing.Optional[roster.v1.queue_pb2.MailFlow] = ...,
         deliveries_unknown: builtins.bool = ...,
+        trust: typing.Optional[global___AddressTrust] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["flow",b"flow","handover",b"handover","move",b"move","push",b"push","queue",b"queue","sender",b"sender","store_use",b"store_use","users",b"users"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["certificates",b"certificates","changed_config",b"changed_config","deliveries_unknown",b"deliveries_unknown","disk_version",b"disk_version","flow",b"flow","handover",b"handover","move",b"move","moves_queue",b"moves_queue","name",b"name","program_changed",b"program_changed","push",b"push","queue",b"queue","running",b"running","sender",b"sender","software",b"software","store_use",b"store_use","users",b"users","version",b"version","version_error",b"version_error"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["flow",b"flow","handover",b"handover","move",b"move","push",b"push","queue",b"queue","sender",b"sender","store_use",b"store_use","trust",b"trust","users",b"users"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["certificates",b"certificates","changed_config",b"changed_config","deliveries_unknown",b"deliveries_unknown","disk_version",b"disk_version","flow",b"flow","handover",b"handover","move",b"move","moves_queue",b"moves_queue","name",b"name","program_changed",b"program_changed","push",b"push","queue",b"queue","running",b"running","sender",b"sender","software",b"software","store_use",b"store_use","trust",b"trust","users",b"users","version",b"version","version_error",b"version_error"]) -> None: ...
 global___DaemonReport = DaemonReport
+
+class AddressTrust(google.protobuf.message.Message):
+    """AddressTrust says which addresses a daemon trusts more than strangers. A
+    balancer with such an address passes that trust on to all its clients, unless
+    it sends a PROXY header.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    LISTS_FIELD_NUMBER: builtins.int
+    INCOMPLETE_FIELD_NUMBER: builtins.int
+    AWAITS_HEADER_FIELD_NUMBER: builtins.int
+    UNGUARDED_PORTS_FIELD_NUMBER: builtins.int
+    @property
+    def lists(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TrustList]:
+        """At most 16."""
+        pass
+    incomplete: builtins.bool
+    """The daemon may trust further addresses, which the agent could not read."""
+
+    awaits_header: builtins.bool
+    """The daemon expects the header from its next start on. Until then, it does
+    not ban or limit the balancers.
+    """
+
+    @property
+    def unguarded_ports(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Ports that take a PROXY header from any host, since their firewall rule is
+        missing.
+        """
+        pass
+    def __init__(self,
+        *,
+        lists: typing.Optional[typing.Iterable[global___TrustList]] = ...,
+        incomplete: builtins.bool = ...,
+        awaits_header: builtins.bool = ...,
+        unguarded_ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["awaits_header",b"awaits_header","incomplete",b"incomplete","lists",b"lists","unguarded_ports",b"unguarded_ports"]) -> None: ...
+global___AddressTrust = AddressTrust
+
+class TrustList(google.protobuf.message.Message):
+    """TrustList is one setting of a daemon that lists addresses."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    SETTING_FIELD_NUMBER: builtins.int
+    PORTS_FIELD_NUMBER: builtins.int
+    NETWORKS_FIELD_NUMBER: builtins.int
+    HAS_BALANCER_FIELD_NUMBER: builtins.int
+    setting: typing.Text
+    """Such as mynetworks."""
+
+    @property
+    def ports(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """The ports at which it is in force, sorted."""
+        pass
+    @property
+    def networks(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """At most 64. The first one that has an address decides. One that begins
+        with ! is not trusted.
+        """
+        pass
+    has_balancer: builtins.bool
+    """It has a balancer from the agent's `balancer.allow`."""
+
+    def __init__(self,
+        *,
+        setting: typing.Text = ...,
+        ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
+        networks: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        has_balancer: builtins.bool = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["has_balancer",b"has_balancer","networks",b"networks","ports",b"ports","setting",b"setting"]) -> None: ...
+global___TrustList = TrustList
 
 class PushShards(google.protobuf.message.Message):
     """PushShards says for which accounts a node sends push. Stalwart divides the

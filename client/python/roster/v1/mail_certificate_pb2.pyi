@@ -72,6 +72,7 @@ class MailCertificate(google.protobuf.message.Message):
     RELOAD_ERROR_FIELD_NUMBER: builtins.int
     UNKNOWN_DIAGNOSIS_FIELD_NUMBER: builtins.int
     RELOAD_DIAGNOSIS_FIELD_NUMBER: builtins.int
+    SELF_SIGNED_FIELD_NUMBER: builtins.int
     @property
     def ports(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """The ports of these endpoints, sorted."""
@@ -113,6 +114,11 @@ class MailCertificate(google.protobuf.message.Message):
     def reload_diagnosis(self) -> roster.v1.reason_pb2.Diagnosis:
         """The parts of `reload_error`."""
         pass
+    self_signed: builtins.bytes
+    """The certificate in DER, if it signs itself, and has at most 4,096 bytes. A
+    balancer verifies the node with it.
+    """
+
     def __init__(self,
         *,
         ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
@@ -128,7 +134,8 @@ class MailCertificate(google.protobuf.message.Message):
         reload_error: typing.Text = ...,
         unknown_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         reload_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
+        self_signed: builtins.bytes = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","reload_diagnosis",b"reload_diagnosis","unknown_diagnosis",b"unknown_diagnosis"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","file",b"file","file_error",b"file_error","file_is_newer",b"file_is_newer","from_file",b"from_file","names",b"names","ports",b"ports","reload_diagnosis",b"reload_diagnosis","reload_error",b"reload_error","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","validity",b"validity"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","file",b"file","file_error",b"file_error","file_is_newer",b"file_is_newer","from_file",b"from_file","names",b"names","ports",b"ports","reload_diagnosis",b"reload_diagnosis","reload_error",b"reload_error","self_signed",b"self_signed","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","validity",b"validity"]) -> None: ...
 global___MailCertificate = MailCertificate

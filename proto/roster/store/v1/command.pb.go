@@ -1244,6 +1244,7 @@ type ReportRenderer struct {
 	Failure       string                 `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
 	Unusable      []*v1.UnusableServers  `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	PlainToNodes  bool                   `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	Risks         []*v1.BalancerRisk     `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1304,6 +1305,13 @@ func (x *ReportRenderer) GetPlainToNodes() bool {
 		return x.PlainToNodes
 	}
 	return false
+}
+
+func (x *ReportRenderer) GetRisks() []*v1.BalancerRisk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
 }
 
 // ForgetRenderer deletes the report of a renderer.
@@ -5846,12 +5854,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
-	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\x9c\x01\n" +
+	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xcb\x01\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
-	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\"$\n" +
+	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
+	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\"$\n" +
 	"\x0eForgetRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xee\x01\n" +
 	"\x0eReportVerifier\x12\x12\n" +
@@ -6295,36 +6304,37 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	nil,                            // 74: roster.store.v1.FloorInForce.WhereEntry
 	(*timestamppb.Timestamp)(nil),  // 75: google.protobuf.Timestamp
 	(*v1.UnusableServers)(nil),     // 76: roster.v1.UnusableServers
-	(*v1.VerifyRound)(nil),         // 77: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 78: google.protobuf.Duration
-	(*v1.VerifyMailbox)(nil),       // 79: roster.v1.VerifyMailbox
-	(*v1.Incident)(nil),            // 80: roster.v1.Incident
-	(*v1.Reason)(nil),              // 81: roster.v1.Reason
-	(*v1.PoolSize)(nil),            // 82: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 83: roster.v1.Cluster
-	(*v1.Member)(nil),              // 84: roster.v1.Member
-	(*v1.Topology)(nil),            // 85: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 86: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 87: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 88: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 89: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 90: roster.v1.SafeMode
-	(v1.NodeState)(0),              // 91: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 92: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 93: roster.v1.Approval
-	(*v1.Pause)(nil),               // 94: roster.v1.Pause
-	(*v1.Slot)(nil),                // 95: roster.v1.Slot
-	(*v1.Canary)(nil),              // 96: roster.v1.Canary
-	(*v1.Move)(nil),                // 97: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 98: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 99: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 100: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 101: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 102: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 103: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 104: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 105: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 106: roster.v1.LabelValues
+	(*v1.BalancerRisk)(nil),        // 77: roster.v1.BalancerRisk
+	(*v1.VerifyRound)(nil),         // 78: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 79: google.protobuf.Duration
+	(*v1.VerifyMailbox)(nil),       // 80: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 81: roster.v1.Incident
+	(*v1.Reason)(nil),              // 82: roster.v1.Reason
+	(*v1.PoolSize)(nil),            // 83: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 84: roster.v1.Cluster
+	(*v1.Member)(nil),              // 85: roster.v1.Member
+	(*v1.Topology)(nil),            // 86: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 87: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 88: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 89: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 90: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 91: roster.v1.SafeMode
+	(v1.NodeState)(0),              // 92: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 93: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 94: roster.v1.Approval
+	(*v1.Pause)(nil),               // 95: roster.v1.Pause
+	(*v1.Slot)(nil),                // 96: roster.v1.Slot
+	(*v1.Canary)(nil),              // 97: roster.v1.Canary
+	(*v1.Move)(nil),                // 98: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 99: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 100: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 101: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 102: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 103: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 104: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 105: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 106: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 107: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
@@ -6385,82 +6395,83 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	9,   // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
 	10,  // 56: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
 	76,  // 57: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	77,  // 58: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	78,  // 59: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	78,  // 60: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	79,  // 61: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	80,  // 62: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	81,  // 63: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
-	82,  // 64: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	83,  // 65: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	84,  // 66: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	85,  // 67: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	86,  // 68: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	87,  // 69: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	88,  // 70: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	89,  // 71: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	22,  // 72: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	21,  // 73: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	90,  // 74: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	81,  // 75: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	91,  // 76: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	81,  // 77: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	73,  // 78: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	75,  // 79: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	78,  // 80: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	92,  // 81: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	78,  // 82: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	75,  // 83: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	78,  // 84: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	93,  // 85: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	81,  // 86: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	81,  // 87: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	94,  // 88: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	95,  // 89: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	96,  // 90: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	75,  // 91: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	81,  // 92: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	46,  // 93: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	47,  // 94: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	51,  // 95: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	47,  // 96: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	97,  // 97: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	91,  // 98: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	81,  // 99: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	48,  // 100: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	50,  // 101: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	81,  // 102: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	74,  // 103: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	49,  // 104: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	75,  // 105: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	55,  // 106: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	78,  // 107: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	75,  // 108: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	54,  // 109: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	98,  // 110: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	57,  // 111: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	78,  // 112: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	99,  // 113: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	81,  // 114: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	100, // 115: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	101, // 116: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	102, // 117: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	103, // 118: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	103, // 119: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	75,  // 120: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	75,  // 121: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	81,  // 122: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	81,  // 123: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	67,  // 124: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	29,  // 125: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	104, // 126: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	105, // 127: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	106, // 128: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	129, // [129:129] is the sub-list for method output_type
-	129, // [129:129] is the sub-list for method input_type
-	129, // [129:129] is the sub-list for extension type_name
-	129, // [129:129] is the sub-list for extension extendee
-	0,   // [0:129] is the sub-list for field type_name
+	77,  // 58: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
+	78,  // 59: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	79,  // 60: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	79,  // 61: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	80,  // 62: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	81,  // 63: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	82,  // 64: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
+	83,  // 65: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	84,  // 66: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	85,  // 67: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	86,  // 68: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	87,  // 69: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	88,  // 70: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	89,  // 71: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	90,  // 72: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	22,  // 73: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	21,  // 74: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	91,  // 75: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	82,  // 76: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	92,  // 77: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	82,  // 78: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	73,  // 79: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	75,  // 80: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	79,  // 81: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	93,  // 82: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	79,  // 83: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	75,  // 84: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	79,  // 85: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	94,  // 86: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	82,  // 87: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	82,  // 88: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	95,  // 89: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	96,  // 90: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	97,  // 91: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	75,  // 92: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	82,  // 93: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	46,  // 94: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	47,  // 95: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	51,  // 96: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	47,  // 97: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	98,  // 98: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	92,  // 99: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	82,  // 100: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	48,  // 101: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	50,  // 102: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	82,  // 103: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	74,  // 104: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	49,  // 105: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	75,  // 106: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	55,  // 107: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	79,  // 108: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	75,  // 109: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	54,  // 110: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	99,  // 111: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	57,  // 112: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	79,  // 113: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	100, // 114: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	82,  // 115: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	101, // 116: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	102, // 117: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	103, // 118: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	104, // 119: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	104, // 120: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	75,  // 121: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	75,  // 122: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	82,  // 123: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	82,  // 124: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	67,  // 125: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	29,  // 126: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	105, // 127: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	106, // 128: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	107, // 129: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	130, // [130:130] is the sub-list for method output_type
+	130, // [130:130] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
