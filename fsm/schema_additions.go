@@ -166,6 +166,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Topology.stores":                        {schema: schema.Fifth},
 	"roster.v1.ServiceClaim.delivers_to":               {schema: schema.Sixth},
 	"roster.v1.UserReport.gave_up":                     {schema: schema.Sixth},
+
+	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

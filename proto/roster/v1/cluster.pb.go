@@ -224,9 +224,12 @@ type Cluster struct {
 	// profile.
 	RoundTripMs uint32 `protobuf:"varint,6,opt,name=round_trip_ms,json=roundTripMs,proto3" json:"round_trip_ms,omitempty"`
 	// The schema version of the commands that the leader writes.
-	Schema        uint32 `protobuf:"varint,7,opt,name=schema,proto3" json:"schema,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Schema uint32 `protobuf:"varint,7,opt,name=schema,proto3" json:"schema,omitempty"`
+	// `init --no-certificates` has created it. Without certificates, every account
+	// on a member's host is an admin.
+	NoCertificates bool `protobuf:"varint,8,opt,name=no_certificates,json=noCertificates,proto3" json:"no_certificates,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Cluster) Reset() {
@@ -306,6 +309,13 @@ func (x *Cluster) GetSchema() uint32 {
 		return x.Schema
 	}
 	return 0
+}
+
+func (x *Cluster) GetNoCertificates() bool {
+	if x != nil {
+		return x.NoCertificates
+	}
+	return false
 }
 
 // Member is a server of the control plane.
@@ -2556,7 +2566,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xf0\x01\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\x99\x02\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2565,7 +2575,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\vcreate_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\"\n" +
 	"\rround_trip_ms\x18\x06 \x01(\rR\vroundTripMs\x12\x16\n" +
-	"\x06schema\x18\a \x01(\rR\x06schema\"\xc5\x03\n" +
+	"\x06schema\x18\a \x01(\rR\x06schema\x12'\n" +
+	"\x0fno_certificates\x18\b \x01(\bR\x0enoCertificates\"\xc5\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +

@@ -379,8 +379,7 @@ type QueueMove struct {
 	StillHeld bool `protobuf:"varint,11,opt,name=still_held,json=stillHeld,proto3" json:"still_held,omitempty"`
 	// Both nodes have their mailboxes in one shared store.
 	SameStore bool `protobuf:"varint,12,opt,name=same_store,json=sameStore,proto3" json:"same_store,omitempty"`
-	// With to_daemon: the SMTP port that gets the messages if the target's agent
-	// does not answer. The port is 0 if the target has none.
+	// Only schemas 4 and 5 set these two, and agents ignore them.
 	FallbackHost string `protobuf:"bytes,13,opt,name=fallback_host,json=fallbackHost,proto3" json:"fallback_host,omitempty"`
 	FallbackPort uint32 `protobuf:"varint,14,opt,name=fallback_port,json=fallbackPort,proto3" json:"fallback_port,omitempty"`
 	// As in MoveQueueRequest.
@@ -773,8 +772,8 @@ type QueueMoveProgress struct {
 	Stays []*QueueStay `protobuf:"bytes,8,rep,name=stays,proto3" json:"stays,omitempty"`
 	// The held messages among total that the target holds too.
 	Held uint32 `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
-	// The target's agent did not answer, so the move went on at
-	// QueueMove.fallback_port.
+	// Only agents of 0.5.0 and older set it: the target's agent did not answer, so
+	// the move went on at the target's SMTP port.
 	UsedFallback bool `protobuf:"varint,10,opt,name=used_fallback,json=usedFallback,proto3" json:"used_fallback,omitempty"`
 	// The target has compared the transport and the TLS policy of each message
 	// with its own.

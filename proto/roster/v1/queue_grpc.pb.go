@@ -35,7 +35,8 @@ type QueueServiceClient interface {
 	// MoveQueue makes a node's mail server deliver its queue to another node. It
 	// returns when the order is stored. The same order again joins the running
 	// move. FAILED_PRECONDITION: the node still takes mail, its daemon cannot move
-	// a queue, or the target may not send.
+	// a queue, or the target may not send. A target that cannot compare messages
+	// needs both allow_other_tls and allow_other_transport.
 	MoveQueue(ctx context.Context, in *MoveQueueRequest, opts ...grpc.CallOption) (*MoveQueueResponse, error)
 	// CancelQueueMove ends a running move. The messages that are left stay on the
 	// node. FAILED_PRECONDITION: no move runs.
@@ -80,7 +81,8 @@ type QueueServiceServer interface {
 	// MoveQueue makes a node's mail server deliver its queue to another node. It
 	// returns when the order is stored. The same order again joins the running
 	// move. FAILED_PRECONDITION: the node still takes mail, its daemon cannot move
-	// a queue, or the target may not send.
+	// a queue, or the target may not send. A target that cannot compare messages
+	// needs both allow_other_tls and allow_other_transport.
 	MoveQueue(context.Context, *MoveQueueRequest) (*MoveQueueResponse, error)
 	// CancelQueueMove ends a running move. The messages that are left stay on the
 	// node. FAILED_PRECONDITION: no move runs.

@@ -156,6 +156,7 @@ class Cluster(google.protobuf.message.Message):
     CREATE_TIME_FIELD_NUMBER: builtins.int
     ROUND_TRIP_MS_FIELD_NUMBER: builtins.int
     SCHEMA_FIELD_NUMBER: builtins.int
+    NO_CERTIFICATES_FIELD_NUMBER: builtins.int
     id: typing.Text
     """A random id. `init` creates it once."""
 
@@ -174,6 +175,11 @@ class Cluster(google.protobuf.message.Message):
     schema: builtins.int
     """The schema version of the commands that the leader writes."""
 
+    no_certificates: builtins.bool
+    """`init --no-certificates` has created it. Without certificates, every account
+    on a member's host is an admin.
+    """
+
     def __init__(self,
         *,
         id: typing.Text = ...,
@@ -183,9 +189,10 @@ class Cluster(google.protobuf.message.Message):
         create_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         round_trip_ms: builtins.int = ...,
         schema: builtins.int = ...,
+        no_certificates: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["create_time",b"create_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["create_time",b"create_time","epoch",b"epoch","id",b"id","name",b"name","profile",b"profile","round_trip_ms",b"round_trip_ms","schema",b"schema"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["create_time",b"create_time","epoch",b"epoch","id",b"id","name",b"name","no_certificates",b"no_certificates","profile",b"profile","round_trip_ms",b"round_trip_ms","schema",b"schema"]) -> None: ...
 global___Cluster = Cluster
 
 class Member(google.protobuf.message.Message):

@@ -237,9 +237,7 @@ class QueueMove(google.protobuf.message.Message):
     """Both nodes have their mailboxes in one shared store."""
 
     fallback_host: typing.Text
-    """With to_daemon: the SMTP port that gets the messages if the target's agent
-    does not answer. The port is 0 if the target has none.
-    """
+    """Only schemas 4 and 5 set these two, and agents ignore them."""
 
     fallback_port: builtins.int
     allow_other_tls: builtins.bool
@@ -402,8 +400,8 @@ class QueueMoveProgress(google.protobuf.message.Message):
     """The held messages among total that the target holds too."""
 
     used_fallback: builtins.bool
-    """The target's agent did not answer, so the move went on at
-    QueueMove.fallback_port.
+    """Only agents of 0.5.0 and older set it: the target's agent did not answer, so
+    the move went on at the target's SMTP port.
     """
 
     compared: builtins.bool

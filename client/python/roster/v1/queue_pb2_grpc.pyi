@@ -17,7 +17,8 @@ class QueueServiceStub:
     """MoveQueue makes a node's mail server deliver its queue to another node. It
     returns when the order is stored. The same order again joins the running
     move. FAILED_PRECONDITION: the node still takes mail, its daemon cannot move
-    a queue, or the target may not send.
+    a queue, or the target may not send. A target that cannot compare messages
+    needs both allow_other_tls and allow_other_transport.
     """
 
     CancelQueueMove: grpc.UnaryUnaryMultiCallable[
@@ -40,7 +41,8 @@ class QueueServiceServicer(metaclass=abc.ABCMeta):
         """MoveQueue makes a node's mail server deliver its queue to another node. It
         returns when the order is stored. The same order again joins the running
         move. FAILED_PRECONDITION: the node still takes mail, its daemon cannot move
-        a queue, or the target may not send.
+        a queue, or the target may not send. A target that cannot compare messages
+        needs both allow_other_tls and allow_other_transport.
         """
         pass
 

@@ -338,8 +338,9 @@ type DaemonConfig struct {
 	// Dovecot, Postfix and Stalwart. key_file defaults to certificate_file.
 	CertificateFile string `protobuf:"bytes,75,opt,name=certificate_file,json=certificateFile,proto3" json:"certificate_file,omitempty"`
 	KeyFile         string `protobuf:"bytes,76,opt,name=key_file,json=keyFile,proto3" json:"key_file,omitempty"`
-	// Reloads the daemon when its certificate file has been renewed.
-	ReloadCertificate bool `protobuf:"varint,77,opt,name=reload_certificate,json=reloadCertificate,proto3" json:"reload_certificate,omitempty"`
+	// Reloads the daemon when its certificate file has been renewed. Default: on,
+	// if the agent knows a reload that ends no session.
+	ReloadCertificate *bool `protobuf:"varint,77,opt,name=reload_certificate,json=reloadCertificate,proto3,oneof" json:"reload_certificate,omitempty"`
 	// The command for that. Dovecot, Postfix and Stalwart need none.
 	Reload []string `protobuf:"bytes,78,rep,name=reload,proto3" json:"reload,omitempty"`
 	// How the daemon appears to receivers. Default: the agent asks Postfix and
@@ -532,8 +533,8 @@ func (x *DaemonConfig) GetKeyFile() string {
 }
 
 func (x *DaemonConfig) GetReloadCertificate() bool {
-	if x != nil {
-		return x.ReloadCertificate
+	if x != nil && x.ReloadCertificate != nil {
+		return *x.ReloadCertificate
 	}
 	return false
 }
@@ -858,9 +859,12 @@ type StalwartConfig struct {
 	Env map[string]string `protobuf:"bytes,9,rep,name=env,proto3" json:"env,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The systemd unit that ran Stalwart before. While the agent manages the node,
 	// it keeps this unit from starting Stalwart.
-	Unit          string `protobuf:"bytes,10,opt,name=unit,proto3" json:"unit,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unit string `protobuf:"bytes,10,opt,name=unit,proto3" json:"unit,omitempty"`
+	// Lets the agent log in as Stalwart's recovery administrator if it cannot
+	// create an account. That login can open all mailboxes from the network.
+	AllowRecoveryAdmin bool `protobuf:"varint,20,opt,name=allow_recovery_admin,json=allowRecoveryAdmin,proto3" json:"allow_recovery_admin,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StalwartConfig) Reset() {
@@ -961,6 +965,13 @@ func (x *StalwartConfig) GetUnit() string {
 		return x.Unit
 	}
 	return ""
+}
+
+func (x *StalwartConfig) GetAllowRecoveryAdmin() bool {
+	if x != nil {
+		return x.AllowRecoveryAdmin
+	}
+	return false
 }
 
 // CertificateFiles names PEM files.
@@ -1630,7 +1641,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x13_protect_peer_ports\">\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xac\b\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xc8\b\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +
@@ -1656,8 +1667,8 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"move_queue\x18J \x03(\tR\tmoveQueue\x12)\n" +
 	"\x10certificate_file\x18K \x01(\tR\x0fcertificateFile\x12\x19\n" +
-	"\bkey_file\x18L \x01(\tR\akeyFile\x12-\n" +
-	"\x12reload_certificate\x18M \x01(\bR\x11reloadCertificate\x12\x16\n" +
+	"\bkey_file\x18L \x01(\tR\akeyFile\x122\n" +
+	"\x12reload_certificate\x18M \x01(\bH\x01R\x11reloadCertificate\x88\x01\x01\x12\x16\n" +
 	"\x06reload\x18N \x03(\tR\x06reload\x124\n" +
 	"\x06sender\x18O \x01(\v2\x1c.roster.file.v1.SenderConfigR\x06sender\x12\x1d\n" +
 	"\n" +
@@ -1666,7 +1677,8 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"routesMail\x12)\n" +
 	"\x10certificate_name\x18Q \x01(\tR\x0fcertificateName\x12!\n" +
 	"\fpeer_address\x18R \x01(\tR\vpeerAddressB\x0f\n" +
-	"\r_keep_running\"_\n" +
+	"\r_keep_runningB\x15\n" +
+	"\x13_reload_certificate\"_\n" +
 	"\fSenderConfig\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
 	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
@@ -1692,7 +1704,7 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x05apply\x18\x03 \x03(\tR\x05apply\x12\x1a\n" +
 	"\bsessions\x18\x04 \x03(\tR\bsessions\x12\x14\n" +
 	"\x05queue\x18\x05 \x03(\tR\x05queue\x12!\n" +
-	"\fend_sessions\x18\x06 \x03(\tR\vendSessions\"\xf3\x02\n" +
+	"\fend_sessions\x18\x06 \x03(\tR\vendSessions\"\xa5\x03\n" +
 	"\x0eStalwartConfig\x12\x18\n" +
 	"\aprogram\x18\x01 \x01(\tR\aprogram\x12\x16\n" +
 	"\x06config\x18\x02 \x01(\tR\x06config\x12\x12\n" +
@@ -1704,7 +1716,8 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\x0fmanagement_port\x18\b \x01(\rR\x0emanagementPort\x129\n" +
 	"\x03env\x18\t \x03(\v2'.roster.file.v1.StalwartConfig.EnvEntryR\x03env\x12\x12\n" +
 	"\x04unit\x18\n" +
-	" \x01(\tR\x04unit\x1a6\n" +
+	" \x01(\tR\x04unit\x120\n" +
+	"\x14allow_recovery_admin\x18\x14 \x01(\bR\x12allowRecoveryAdmin\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"H\n" +
