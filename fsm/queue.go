@@ -48,6 +48,9 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	if why != "" {
 		return refused(codeFailedPrecondition, reasons.QueueTargetUnfit, "node", c.GetTo(), "why", why)
 	}
+	if d.since(schema.Sixth) && lacksConsent(c, node.Daemon(before, daemon), way) {
+		return refused(codeFailedPrecondition, reasons.QueueTargetUnfit, "node", c.GetTo(), "why", "uncompared")
+	}
 	actor := d.env.GetCaller()
 	if m != nil {
 		actor, way.fallback = m.GetActor(), nil // an SMTP port compares nothing
@@ -62,6 +65,14 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	}
 	d.emitQueueMove(EventQueueMove, after)
 	return d.putNode(before, after)
+}
+
+// lacksConsent reports whether a move would go to an SMTP port, where nobody compares the messages,
+// although the operator has not accepted every difference. A source without a handover runs the
+// operator's own command.
+func lacksConsent(c *storev1.MoveQueue, source *v1.DaemonReport, way queueWay) bool {
+	acceptsAll := c.GetAllowOtherTls() && c.GetAllowOtherTransport()
+	return source.GetHandover() != nil && way.daemon == "" && !acceptsAll
 }
 
 // repeatsMove reports whether a command orders the move that the node has already.

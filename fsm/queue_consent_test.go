@@ -6,6 +6,7 @@ import (
 	"roster/fsm/schema"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestAMoveWithConsentNeedsBothAgentsToKnowIt(t *testing.T) {
@@ -41,6 +42,29 @@ func TestAMoveWithConsentNeedsBothAgentsToKnowIt(t *testing.T) {
 			if why := b.do(plain).GetRefusal().GetReason(); why.GetCode() != reasons.QueueMoveRuns {
 				t.Errorf("a move without consent joins one with it: %v", why)
 			}
+		}
+	}
+}
+
+func TestAMoveToAnSMTPPortNeedsConsentToEveryDifference(t *testing.T) {
+	for _, c := range []struct {
+		schema         uint32
+		tls, transport bool
+		refusal        string
+	}{
+		{schema.Sixth, false, false, reasons.QueueTargetUnfit},
+		{schema.Sixth, true, false, reasons.QueueTargetUnfit},
+		{schema.Sixth, false, true, reasons.QueueTargetUnfit},
+		{schema.Sixth, true, true, ""},
+		{schema.Fifth, false, false, ""}, // the agent refuses it
+	} {
+		b := withQueueToMove(t, c.schema, map[string]uint32{"node-1": 5, "node-2": 5})
+		otherServer := b.reports("node-2", serving, "smtp-outbound")
+		otherServer.Daemons = []*v1.DaemonReport{{Name: "postfix"}}
+		b.mustDo(otherServer)
+		result := b.do(&storev1.MoveQueue{Id: "node-1", To: "node-2", AllowOtherTls: c.tls, AllowOtherTransport: c.transport})
+		if why := result.GetRefusal().GetReason(); why.GetCode() != c.refusal {
+			t.Errorf("%+v: %v", c, why)
 		}
 	}
 }

@@ -18,7 +18,7 @@ var smtpServices = []string{"smtp-outbound", "smtp-inbound", "submission"}
 type queueWay struct {
 	host, daemon string
 	port         uint32
-	// fallback is the SMTP port beside a daemon. It may be nil.
+	// fallback is the SMTP port beside a daemon. Only schemas 4 and 5 store one.
 	fallback *v1.Endpoint
 }
 
@@ -40,7 +40,7 @@ func wayOfQueue(rules uint32, topology *v1.Topology, from *v1.Node, daemon strin
 	if rules >= schema.Third {
 		endpoints = reachedFrom(from, to, endpoints)
 		if way := agentWay(from, daemon, to, endpoints); way.daemon != "" && way.host != "" {
-			if rules >= schema.Fourth {
+			if rules == schema.Fourth || rules == schema.Fifth {
 				way.fallback = firstPlain(endpoints)
 			}
 			return way, ""

@@ -72,12 +72,12 @@ func TestNodesHaveTheSameStoreOnlyIfItIsShared(t *testing.T) {
 	}
 }
 
-func TestAMoveBetweenAgentsHasAnSMTPPortFromSchema4On(t *testing.T) {
+func TestAMoveBetweenAgentsHasAnSMTPPortOnlyInSchemas4And5(t *testing.T) {
 	const outbound = "smtp-outbound"
 	at := func(endpoints ...*v1.Endpoint) *v1.NodeClaims {
 		return &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: outbound, Daemon: "postfix", LocalQueue: true, Endpoints: endpoints}}}
 	}
-	for schema, want := range map[uint32]uint32{schema.Third: 0, schema.Fourth: 2525} {
+	for schema, want := range map[uint32]uint32{schema.Third: 0, schema.Fourth: 2525, schema.Fifth: 2525, schema.Sixth: 0} {
 		b := blank(t, standardLimits)
 		b.schema = schema
 		b.mustDo(&storev1.InitCluster{Cluster: &v1.Cluster{Id: clusterID, Name: "example", Schema: schema}})

@@ -53,7 +53,8 @@ waits for mail that the node cannot deliver. The target must be ready for smtp-o
 
 A message moves only if the target would send it in the same way: to the same recipients, by
 the same transport, and with the same or better TLS. Other messages stay on the drained node.
-The command then names them, and exits with 1.
+The command then names them, and exits with 1. The messages go to TCP port 7425 of the target.
+A target without Postfix cannot compare them, and needs both --allow-other flags.
 
 Messages that are on hold move too, and stay on hold on the target.
 
@@ -134,9 +135,6 @@ func (sh *shell) printQueueMove(node *v1.Node) error {
 	}
 	if move.GetToDaemon() == "" && move.GetProgress().GetTotal() > 0 {
 		sh.printLine("%s got them at its SMTP port, and applies its aliases and filters as for new mail.", move.GetTo())
-	}
-	for _, line := range append(view.QueueFallback(move), view.QueueNotCompared(move)...) {
-		sh.printProse("Warning: %s.", line)
 	}
 	if move.GetKeepHeld() {
 		sh.printLine("Held messages stay on %s.", node.GetId())

@@ -1,7 +1,6 @@
 package drain
 
 import (
-	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -14,24 +13,19 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
-func TestAQueueMovesBySMTPIfTheAgentsPortRefuses(t *testing.T) {
+func TestNoMessageMovesWhileTheAgentsPortRefuses(t *testing.T) {
 	require.Long(t)
-	moveBehindFirewall(t, "reject with tcp reset", false)
+	moveBehindFirewall(t, "reject with tcp reset")
 }
 
-func TestAQueueMovesBySMTPIfTheAgentsPortIsDropped(t *testing.T) {
+func TestNoMessageMovesWhileTheAgentsPortIsDropped(t *testing.T) {
 	require.Long(t)
-	moveBehindFirewall(t, "drop", false)
+	moveBehindFirewall(t, "drop")
 }
 
-func TestAQueueMovesBySMTPIfTheAgentsPortFailsLater(t *testing.T) {
-	require.Slow(t)
-	moveBehindFirewall(t, "reject with tcp reset", true)
-}
-
-// moveBehindFirewall moves deferred messages and a held one to a node whose firewall has a verdict for
-// port 7425. With later, it applies only once the port has answered about some messages.
-func moveBehindFirewall(t *testing.T, verdict string, later bool) {
+// moveBehindFirewall moves deferred messages to a node whose firewall has a verdict for port 7425. That
+// node would relay them at its SMTP port. The move must fail, and work once the port is open.
+func moveBehindFirewall(t *testing.T, verdict string) {
 	require.Daemons(t)
 	t.Parallel()
 	network, inside := netns.Enter(t)
@@ -39,59 +33,83 @@ func moveBehindFirewall(t *testing.T, verdict string, later bool) {
 		return
 	}
 	s := newSendersWith(t, network, 2, 25, func(_ string, _ *daemons.Instance, d *filev1.DaemonConfig) { d.Preset = "postfix" })
+	recipients := s.drainWithQueue(5)
+	s.nft("out-2", "table inet wall { chain in { type filter hook input priority 0; tcp dport 7425 "+verdict+"; }; }")
+	refused := s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", bound.String())
+	if refused.Code != 1 || !strings.Contains(refused.Stderr, ":7425") {
+		t.Fatalf("the move must fail, and name the port: %s", refused)
+	}
+	t.Log(refused)
+	if list := s.tool("out-2", "postqueue", "-j"); list != "" {
+		t.Fatalf("the target has messages:\n%s", list)
+	}
+	s.nft("out-2", "delete table inet wall")
+	s.CLI("queue", "move", "out-1", "--to", "out-2").OK(t)
+	s.targetDelivers(recipients)
+}
+
+func TestAQueueMovesToAnSMTPPortOnlyWithBothFlags(t *testing.T) {
+	require.Long(t)
+	require.Daemons(t)
+	t.Parallel()
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	s := newSendersWith(t, network, 2, 25, func(id string, _ *daemons.Instance, d *filev1.DaemonConfig) {
+		if id == "out-1" { // the other agent does not know that its daemon is a Postfix
+			d.Preset = "postfix"
+		}
+	})
+	recipients := s.drainWithQueue(5)
+	move := []string{"queue", "move", "out-1", "--to", "out-2"}
+	for _, flag := range []string{"--release-held", "--allow-other-tls", "--allow-other-transport"} {
+		if r := s.CLI(append(move, flag)...); r.Code != 1 || s.tool("out-2", "postqueue", "-j") != "" {
+			t.Fatalf("with %s: %s", flag, r)
+		}
+	}
+	s.CLI(append(move, "--allow-other-tls", "--allow-other-transport")...).OK(t)
+	s.targetDelivers(recipients)
+}
+
+// drainWithQueue gives out-1 messages that their receiver defers, and drains it until out-2 has taken over.
+func (s *senders) drainWithQueue(messages int) (recipients []string) {
+	s.t.Helper()
 	s.topology("first", "out-1")
 	s.serves("out-1")
 	s.topology("both", "out-1", "out-2")
-	recipients := s.send("held", "remote.test", 1)
-	cluster.Until(t, bound, "a message is held", func() error {
-		s.tool("out-1", "postsuper", "-h", "ALL", "deferred")
-		if !strings.Contains(s.tool("out-1", "postqueue", "-j"), `"hold"`) {
-			return errors.New("none is")
-		}
-		return nil
-	})
-	recipients = append(recipients, s.send("later", "remote.test", 20)...)
-	s.CLI("node", "drain", "out-1").OK(t)
+	recipients = s.send("later", "remote.test", messages)
+	s.CLI("node", "drain", "out-1").OK(s.t)
 	s.serves("out-2")
-	if r := s.CLI("node", "drain", "out-1", "--wait"); r.Code != 5 {
-		t.Fatalf("held mail needs an operator: %s", r)
-	}
-	if later {
-		verdict = "quota over 16 kbytes " + verdict
-	}
-	argv := s.Hosts["out-2"].Argv("nft", "table inet wall { chain in { type filter hook input priority 0; tcp dport 7425 "+verdict+"; }; }")
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-
-	var first cluster.Result
-	cluster.Until(t, 5*bound, "the move ends", func() error {
-		if first = s.CLI("queue", "move", "out-1", "--to", "out-2", "--timeout", "60s"); first.Code == 3 {
-			return errors.New(first.String())
+	s.Until(bound, "the drain waits for the queue", func(status *cluster.Status) error {
+		if !status.Sentences.Include("QUEUE_MAY_MOVE", "out-1") {
+			return fmt.Errorf("%v", status.Sentences)
 		}
 		return nil
 	})
-	t.Log(first)
-	if list := s.tool("out-1", "postqueue", "-j"); first.Code != 1 || strings.Count(list, "\n") != 1 || !strings.Contains(list, `"hold"`) {
-		t.Fatalf("only the held message must stay:\n%s", list)
-	}
-	var move struct {
-		Progress struct {
-			UsedFallback bool `json:"used_fallback"`
-		}
-	}
-	if err := s.JSON(&move, "queue", "move", "out-1", "--to", "out-2", "--release-held"); err != nil || !move.Progress.UsedFallback {
-		t.Fatalf("%+v, %v", move, err)
-	}
-	s.CLI("node", "drain", "out-1", "--wait").OK(t)
+	return recipients
+}
+
+// targetDelivers waits until out-1 is drained, and out-2 has delivered each message once.
+func (s *senders) targetDelivers(recipients []string) {
+	s.t.Helper()
+	s.CLI("node", "drain", "out-1", "--wait").OK(s.t)
 	s.inbox.accept("")
-	cluster.Until(t, bound, "the target delivers everything", func() error {
+	cluster.Until(s.t, bound, "the target delivers everything", func() error {
 		if list := s.tool("out-2", "postqueue", "-j"); list != "" {
 			return fmt.Errorf("these messages are queued:\n%s", list)
 		}
 		return s.inbox.missing(recipients)
 	})
 	if twice := s.inbox.twice(); len(twice) > 0 {
-		t.Errorf("arrived twice: %q", twice)
+		s.t.Errorf("arrived twice: %q", twice)
+	}
+}
+
+func (s *senders) nft(node, command string) {
+	s.t.Helper()
+	argv := s.Hosts[node].Argv("nft", command)
+	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
+		s.t.Fatalf("%v: %s", err, out)
 	}
 }

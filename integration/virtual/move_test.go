@@ -144,18 +144,6 @@ func (w *world) followUnconfirmed(sentences []*v1.Reason) {
 	}
 }
 
-// followHeld settles the held messages that `roster queue list` shows after a move. Before schema 3,
-// status cannot name them, and the manual sends the operator to the target's log.
-func (w *world) followHeld() {
-	for _, h := range w.hosts {
-		n := w.state().Node(h.ID)
-		shown := slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool { return d.GetQueue().GetHeld() > 0 })
-		if shown && w.state().Cluster().GetSchema() < 3 && node.RunningQueueMove(n) == nil {
-			w.settleByHand(h, func(m queued) bool { return m.held })
-		}
-	}
-}
-
 // strandHeld notes the messages that a move has left on hold for ever.
 func (w *world) strandHeld() {
 	for _, h := range w.hosts {

@@ -132,7 +132,7 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 		Heard: w.heard(h), Reconnects: h.reconnects(), Silent: h.has(poweredOff, frozen, cutOff(story.Both), cutOff(story.Out)),
 		Faulty: !h.healthy(), LosesResults: h.has(noResult("check"), noResult("driver"), noResult("queue-tool")), Off: w.crew.leftOff(h.ID),
 		Down: n.GetState() == v1.NodeState_NODE_STATE_DOWN, Unconfirmed: n == nil || n.GetUnconfirmed(),
-		Move:        w.moveOf(n.GetQueueMove()),
+		Move: w.moveOf(n.GetQueueMove()), ReachesOnlySMTP: h.has(firewalled),
 		FailsUnseen: h.failsUnseen(), BrokenByWork: h.brokenByWork(), BansBalancer: h.has(bansBalancer), Miscounts: h.has(miscounts),
 	}
 	seen.LosesChecks, seen.Reserved = h.has(noResult("check")), slices.ContainsFunc(n.GetAssignments(), w.reserves)

@@ -230,7 +230,7 @@ func (l mortalListener) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-// serveSMTP answers at the daemon's port until the world ends. Without schema 3, queues move there.
+// serveSMTP answers at the daemon's port until the world ends. No move without consent may use it.
 func (d *mailDaemon) serveSMTP() {
 	w := d.h.w
 	l, err := d.h.public.Listen(d.address)

@@ -106,9 +106,7 @@ func (w *world) followStatus(s *v1.Status, impatient bool) {
 	if m != nil && (!runs(m) || waits && impatient) {
 		w.abortMaintenance()
 	}
-	if w.followUnconfirmed(s.GetSentences()); impatient {
-		w.locked(w.followHeld)
-	}
+	w.followUnconfirmed(s.GetSentences())
 	for _, row := range s.GetNodes() {
 		if h := w.host(row.GetId()); h != nil {
 			w.followNode(h, row, m == nil)

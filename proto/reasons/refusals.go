@@ -115,7 +115,9 @@ var refusalTexts = map[string]string{
 		"{{else if eq .why \"serves\"}}the node still serves {{or .service \"SMTP\"}}, and could get the messages back; fix: run `roster node drain {{.node}}` first" +
 		"{{else}}its agent knows no way to move {{with .daemon}}the queue of daemon {{.}}{{else}}this queue{{end}}; fix: upgrade the agent; in its config, the mail server needs `preset: postfix` or the command `move_queue`{{end}}",
 	QueueTargetUnfit: `{{.node}} cannot take the queue, because {{if eq .why "same"}}the queue is already on that node{{else if eq .why "drains"}}it is drained, or its own queue moves` +
-		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no suitable SMTP endpoint (ready, reachable from other hosts, no implicit TLS, no PROXY header){{end}}; fix: choose another node`,
+		`{{else if eq .why "uncompared"}}it has no Postfix whose transports and TLS policies its agent can compare` +
+		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no suitable SMTP endpoint (ready, reachable from other hosts, no implicit TLS, no PROXY header){{end}}; fix: choose another node` +
+		`{{if eq .why "uncompared"}}. If you accept that mail may get weaker TLS or bounce there, add --allow-other-tls and --allow-other-transport{{end}}`,
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
 	NoQueueMove:   `no queue move from {{.node}} is in progress`,
 }

@@ -42,10 +42,6 @@ type moverCarrier struct {
 	target   *v1.QueueHandover
 	proved   bool
 	failedAt time.Time
-	// onFallback is true if the last way that was proved is the SMTP port beside a silent entry.
-	onFallback bool
-	// uncompared is true once a way was used whose target compares nothing.
-	uncompared bool
 	// namedAt is when the last message was found that stays.
 	namedAt time.Time
 	// unconfirmed has the messages that another node may have, by id.
@@ -76,14 +72,17 @@ func (c *moverCarrier) close() {
 }
 
 func (c *moverCarrier) push(ctx context.Context, m *move, t turn) error {
-	if err := c.connect(ctx, m, t); err != nil {
+	if err := checkConsent(t.order); err != nil {
+		return err
+	}
+	if err := c.connect(ctx, t); err != nil {
 		m.answer = diagnosis.Of(err)
 		if !c.proved && !c.failedAt.IsZero() && time.Since(c.failedAt) > proveWithin {
 			return err
 		}
 		return nil
 	}
-	m.progress.Compared = !c.uncompared
+	m.progress.Compared = isCompared(t.order)
 	var err error
 	if c.unconfirmed, err = c.sender.Settle(ctx); err != nil {
 		m.answer = diagnosis.Of(err)

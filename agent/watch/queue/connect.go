@@ -2,25 +2,34 @@ package queue
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
+
+	"roster/internal/diagnosis"
+	v1 "roster/proto/roster/v1"
 )
 
-const (
-	// proveWithin is how long a way that has never worked is tried.
-	proveWithin = 20 * time.Second
-	// entryAnswersWithin is how long a move waits for the target's entry before it uses the SMTP port.
-	entryAnswersWithin = 5 * time.Second
-	// entryReturnsWithin applies instead to an entry that has answered. Its agent probably restarts,
-	// and more kinds of messages can move through it. This must be shorter than patience.
-	entryReturnsWithin = 90 * time.Second
-)
+// proveWithin is how long a way that has never worked is tried.
+const proveWithin = 20 * time.Second
+
+// isCompared reports whether the target of a move compares the transport and the TLS policy of each
+// message with its own. Its agent does that, and its SMTP port cannot.
+func isCompared(order *v1.QueueMove) bool { return order.GetToDaemon() != "" }
+
+// checkConsent returns an error for a move that compares nothing, unless the operator has accepted every
+// difference. Members refuse such an order only from schema 6 on.
+func checkConsent(order *v1.QueueMove) error {
+	if isCompared(order) || order.GetAllowOtherTls() && order.GetAllowOtherTransport() {
+		return nil
+	}
+	return diagnosis.Errorf("%s cannot compare its transports and TLS policies with those of this node; "+
+		"fix: choose another target, or add --allow-other-tls and --allow-other-transport", order.GetTo())
+}
 
 // connect proves the way, unless that is done. The target's agent has another key after a restart.
-func (c *moverCarrier) connect(ctx context.Context, m *move, t turn) (err error) {
+func (c *moverCarrier) connect(ctx context.Context, t turn) (err error) {
 	if c.sender != nil && !c.unanswered && proto.Equal(c.target, t.target) {
 		return nil
 	}
@@ -28,10 +37,10 @@ func (c *moverCarrier) connect(ctx context.Context, m *move, t turn) (err error)
 	switch {
 	case t.target.GetError() != "":
 		err = fmt.Errorf("%s takes no messages: %s", t.order.GetTo(), t.target.GetError())
-	case t.order.GetToDaemon() != "" && t.target.GetPort() == 0:
+	case isCompared(t.order) && t.target.GetPort() == 0:
 		return fmt.Errorf("the agent of %s has not opened its port yet", t.order.GetTo())
 	default:
-		err = c.prove(ctx, m, t)
+		err = c.prove(ctx, t)
 	}
 	if err != nil && c.failedAt.IsZero() {
 		c.failedAt = time.Now()
@@ -39,41 +48,13 @@ func (c *moverCarrier) connect(ctx context.Context, m *move, t turn) (err error)
 	return err
 }
 
-// prove sets the sender: one for the way of the order, or else one for its fallback.
-func (c *moverCarrier) prove(ctx context.Context, m *move, t turn) error {
+// prove sets the sender, once its way has answered.
+func (c *moverCarrier) prove(ctx context.Context, t turn) error {
 	sender, err := c.mover.Open(ctx, t.order, t.target)
-	if err == nil {
-		c.use(sender, t, false)
-		return nil
-	}
-	idle, _ := m.pace.idle()
-	staysSilent := errors.Is(err, ErrNoAnswer) && idle >= c.waitForEntry()
-	if !staysSilent || t.order.GetFallbackPort() == 0 {
+	if err != nil {
 		return err
 	}
-	sender, unusable := c.mover.OpenFallback(ctx, t.order)
-	if unusable != nil {
-		return fmt.Errorf("%w. SMTP cannot replace it: %w", err, unusable)
-	}
-	c.use(sender, t, true)
-	m.progress.UsedFallback = true
-	return nil
-}
-
-// waitForEntry returns how long the move may be idle before it gives up a silent entry.
-func (c *moverCarrier) waitForEntry() time.Duration {
-	if c.proved && !c.onFallback {
-		return entryReturnsWithin
-	}
-	return entryAnswersWithin
-}
-
-// use continues with a sender whose way is proved.
-func (c *moverCarrier) use(sender Way, t turn, isFallback bool) {
-	if isFallback != c.onFallback {
-		clear(c.checked) // other messages stay on the other way
-	}
-	c.sender, c.target, c.onFallback = sender, t.target, isFallback
-	c.uncompared = c.uncompared || !sender.Compares()
+	c.sender, c.target = sender, t.target
 	c.proved, c.unanswered = true, false
+	return nil
 }

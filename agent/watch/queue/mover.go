@@ -9,9 +9,8 @@ import (
 
 // Mover hands the messages of a mail server to other nodes, and takes theirs.
 type Mover interface {
-	// Open returns the way that an order names, once it is proved. OpenFallback does so for its SMTP port.
+	// Open returns the way that an order names, once it is proved.
 	Open(_ context.Context, order *v1.QueueMove, target *v1.QueueHandover) (Way, error)
-	OpenFallback(_ context.Context, order *v1.QueueMove) (Way, error)
 	// Settle finishes interrupted handovers. It returns the messages that another node may have, by id.
 	Settle(context.Context) (map[string]*Stay, error)
 	// Admit opens the entry for exactly these nodes, and returns its key and port, also after an error.
@@ -25,8 +24,6 @@ type Way interface {
 	Hand(_ context.Context, id string) error
 	// Settle is like Mover.Settle, and also asks the target which messages it has.
 	Settle(context.Context) (map[string]*Stay, error)
-	// Compares reports whether the target compares the transport and the TLS policy of each message.
-	Compares() bool
 	Close()
 }
 

@@ -111,24 +111,7 @@ func queueDetail(n *v1.Node, daemon string) string {
 func QueueMoveLines(node *v1.Node) []string {
 	move := node.GetQueueMove()
 	stays := reasons.Texts(health.QueueStays(node, move.GetProgress().GetStays()))
-	return slices.Concat([]string{QueueMove(node)}, QueueFallback(move), QueueNotCompared(move), stays)
-}
-
-// QueueNotCompared returns one line if messages have moved, and the target may not have compared them.
-func QueueNotCompared(move *v1.QueueMove) []string {
-	if p := move.GetProgress(); p.GetCompared() || p.GetLeft() >= p.GetTotal() {
-		return nil
-	}
-	return []string{fmt.Sprintf("it is not known whether %s has the same transports and TLS policies; it sends the mail with its own", move.GetTo())}
-}
-
-// QueueFallback returns one line if a move has used the SMTP port because the target's agent was silent.
-func QueueFallback(move *v1.QueueMove) []string {
-	if !move.GetProgress().GetUsedFallback() {
-		return nil
-	}
-	return []string{fmt.Sprintf("the agent of %s did not answer, so its SMTP port takes the messages as new mail; "+
-		"fix: to move them unchanged, open its TCP port 7425 for the other nodes", move.GetTo())}
+	return append([]string{QueueMove(node)}, stays...)
 }
 
 // QueueMove says how far the last move of a node's queue is.

@@ -59,6 +59,8 @@ type Host struct {
 	Reconnects bool
 	// Faulty is true while it has a fault. LosesResults is true if its commands end without a result.
 	Faulty, LosesResults bool
+	// ReachesOnlySMTP is true if a firewall keeps it from the agents of other hosts.
+	ReachesOnlySMTP bool
 	// LosesChecks is true if those commands are its checks.
 	LosesChecks bool
 	// Capacity is the load that it can carry.

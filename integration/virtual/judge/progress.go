@@ -95,7 +95,7 @@ func (c *checker) moves() {
 		m, key := h.Move, undisturbedMove{node, h.Move.ID}
 		_, undisturbed := c.periods[key]
 		source, target := h.Services[m.Service], c.look.Hosts[m.To].Services[m.Service]
-		free := c.quiet(node, m.To) && !h.LosesResults && source.Wants == Draining && target.Wants == Serving && target.State == Works
+		free := c.quiet(node, m.To) && !h.LosesResults && !h.ReachesOnlySMTP && source.Wants == Draining && target.Wants == Serving && target.State == Works
 		begins := m.ID != was.ID
 		if m.Running && free && (begins || undisturbed) {
 			c.since(key)

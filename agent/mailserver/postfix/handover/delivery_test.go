@@ -141,9 +141,6 @@ func TestReceiversGetTheSameWithAndWithoutAMove(t *testing.T) {
 			t.Errorf("with a move: %v; the receivers got\n%q, want\n%q", moves, got, want)
 		}
 	}
-	if !sender.Compares() {
-		t.Error("the move does not count as compared")
-	}
 }
 
 func TestOnlyConsentMovesMailThatTheTargetSendsInAWorseWay(t *testing.T) {

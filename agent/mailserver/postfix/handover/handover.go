@@ -2,8 +2,9 @@
 // node. It changes no settings of either Postfix, and reloads none.
 //
 // A Sender first checks each message with the target, and then hands it over: it holds the message,
-// sends it, and deletes it. The target is an Entry in another agent, or else an SMTP port. An Entry
-// gives each message to an smtpd process of its own that expands and filters nothing again.
+// sends it, and deletes it. The target is an Entry in another agent, which gives each message to an
+// smtpd process of its own that expands and filters nothing again. For another mail server, the order
+// names its SMTP port. A Sender never changes from one to the other.
 //
 // The package must not know members, or when a move begins and ends. Begin reading at Sender.Hand
 // and Entry.Admit. All methods are safe for concurrent use.
@@ -63,7 +64,5 @@ type way interface {
 	took(_ context.Context, receipt string) (bool, error)
 	// receiptsID names the receipts from which took answers. It is empty if the target keeps none.
 	receiptsID() string
-	// compares reports whether the target compares the deliveries of an offer with its own.
-	compares() bool
 	close()
 }

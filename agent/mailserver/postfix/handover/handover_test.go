@@ -323,32 +323,3 @@ func TestACheckOpensNoQueueFile(t *testing.T) {
 		t.Errorf("the checks have opened %d queue files", n-1)
 	}
 }
-
-func TestNoMessageGoesToTheSMTPPortWhileOneIsUnconfirmed(t *testing.T) {
-	require.Real(t)
-	t.Parallel()
-	from, to := start(t, "always_bcc="), start(t, "always_bcc=")
-	order := &v1.QueueMove{FallbackHost: "127.0.0.1", FallbackPort: to.port}
-	_, sender := to.open(from, order)
-	entry := sender.way
-	sender.way = faulty{entry, func(o offer, content io.Reader) (bool, error) {
-		must[bool](t)(entry.take(t.Context(), o, content))
-		return false, queue.ErrNoAnswer
-	}}
-	if err := sender.Hand(t.Context(), from.queue("ann@far.test")); !errors.Is(err, queue.ErrNoAnswer) {
-		t.Fatal(err)
-	}
-	if _, err := NewFallbackSender(t.Context(), from.Postfix, order); !errors.Is(err, errUnconfirmed) {
-		t.Fatal(err)
-	}
-	from.wait("hold")
-
-	must[map[string]*Stay](t)(from.Settle(t.Context(), sender))
-	fallback := must[*Sender](t)(NewFallbackSender(t.Context(), from.Postfix, order))
-	defer fallback.Close()
-	if err := fallback.Hand(t.Context(), from.queue("dan@far.test")); err != nil {
-		t.Fatal(err)
-	}
-	from.wait()
-	to.wait("deferred", "deferred")
-}

@@ -48,10 +48,6 @@ func (m mover) Open(ctx context.Context, order *v1.QueueMove, target *v1.QueueHa
 	return NewSender(ctx, m.entry.Postfix, m.entry.Key, order, target)
 }
 
-func (m mover) OpenFallback(ctx context.Context, order *v1.QueueMove) (queue.Way, error) {
-	return NewFallbackSender(ctx, m.entry.Postfix, order)
-}
-
 func (m mover) Settle(ctx context.Context) (map[string]*Stay, error) {
 	return m.entry.Postfix.Settle(ctx, nil)
 }

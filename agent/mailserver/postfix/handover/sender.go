@@ -4,22 +4,16 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"syscall"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"roster/agent/watch/queue"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
-
-// errUnconfirmed means that a move must not leave the way that has the receipts.
-var errUnconfirmed = errors.New("a message is unconfirmed")
 
 // endWithin is how long a message that has begun delays the end of its move, or of the agent.
 const endWithin = 5 * time.Second
@@ -54,27 +48,8 @@ func NewSender(ctx context.Context, p Postfix, key *Key, order *v1.QueueMove, ta
 	return s, nil
 }
 
-// NewFallbackSender is like NewSender, but uses the target's SMTP port in place of its Entry. It
-// refuses while a message is unconfirmed, because only an Entry can say whether it has that message.
-// No call of Hand may be at work.
-func NewFallbackSender(ctx context.Context, p Postfix, order *v1.QueueMove) (*Sender, error) {
-	unconfirmed, err := p.Settle(ctx, nil)
-	if err != nil {
-		return nil, err
-	}
-	if len(unconfirmed) > 0 {
-		return nil, errUnconfirmed
-	}
-	order = proto.CloneOf(order)
-	order.ToDaemon, order.Host, order.Port = "", order.GetFallbackHost(), order.GetFallbackPort()
-	return NewSender(ctx, p, nil, order, nil)
-}
-
 // Close closes the connections to the target.
 func (s *Sender) Close() { s.way.close() }
-
-// Compares implements queue.Way.
-func (s *Sender) Compares() bool { return s.way.compares() }
 
 // Check returns nil if a message can move unchanged, and a *Stay if it cannot. It changes nothing.
 func (s *Sender) Check(ctx context.Context, id string, held bool) error {
@@ -98,7 +73,7 @@ func (s *Sender) offer(ctx context.Context, id string, held bool) (offer, error)
 		e.Recipients[i].Route = route
 	}
 	o := offer{envelope: e, From: s.settings.main["myhostname"], Hold: held && s.order.GetStillHeld(), Receipt: rand.Text()}
-	if err := leavesSource(e, s.order.GetSameStore()); err != nil || !s.Compares() {
+	if err := leavesSource(e, s.order.GetSameStore()); err != nil || s.order.GetToDaemon() == "" {
 		return o, err
 	}
 	o.Allowed = allowed{TLS: s.order.GetAllowOtherTls(), Transport: s.order.GetAllowOtherTransport()}

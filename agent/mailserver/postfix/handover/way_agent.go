@@ -115,7 +115,7 @@ func (w *agentWay) prove(ctx context.Context) error {
 		w.proof = a
 		return a.err()
 	case failed.Op == "dial":
-		return diagnosis.Errorf("%w: %w; fix: let this node connect to that port", errNoConnection, err)
+		return diagnosis.Errorf("%w: %w; fix: open that TCP port for this node, and repeat the move", errNoConnection, err)
 	case failed.Op == "remote error" || errors.Is(err, errOtherKey): // one side has ended the TLS handshake
 		return fmt.Errorf("%w (%s)", errNewKey, err.Error()) // the port answers, so this is not queue.ErrNoAnswer
 	}
@@ -150,7 +150,5 @@ func (w *agentWay) took(ctx context.Context, receipt string) (bool, error) {
 }
 
 func (w *agentWay) receiptsID() string { return w.proof.Receipts }
-
-func (w *agentWay) compares() bool { return true }
 
 func (w *agentWay) close() { w.client.CloseIdleConnections() }

@@ -25,7 +25,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// portWay leads to an SMTP port of a target without an Entry that answers. That target treats each
+// portWay leads to an SMTP port of a target without an Entry. That target treats each
 // message as new mail, so only messages go there that it cannot double.
 type portWay struct {
 	postfix  Postfix
@@ -111,8 +111,6 @@ func (w *portWay) took(context.Context, string) (bool, error) {
 }
 
 func (w *portWay) receiptsID() string { return "" }
-
-func (w *portWay) compares() bool { return false }
 
 func sendEnvelope(c *smtp.Client, e envelope) error {
 	has := func(extension string) bool {
