@@ -7,6 +7,7 @@ package postfix
 import (
 	_ "embed"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -58,6 +59,9 @@ func New(d mailserver.Daemon) *Server {
 // Queue implements queue.Provider.
 func (s *Server) Queue(c queue.Config) queue.Config {
 	c.Sampler = &deliverySampler{Runner: c.Runner, Conf: s.conf(), Intake: &s.intake}
+	if slices.Equal(c.Flush, s.flushCommand()) { // another command is the operator's own choice
+		c.MayFlush = s.mayFlush
+	}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }
 

@@ -17,7 +17,7 @@ func (s *Server) CompletePreset(own *filev1.DaemonConfig) {
 		p.Queue = s.inInstance(p.GetQueue()...)
 	}
 	if len(own.GetFlushQueue()) == 0 {
-		d.FlushQueue = []string{"postqueue", "-c", folder, "-f"}
+		d.FlushQueue = s.flushCommand()
 	}
 	if len(own.GetListQueue()) == 0 {
 		d.ListQueue = []string{"postqueue", "-c", folder, "-j"}

@@ -44,6 +44,8 @@ type Config struct {
 	Runner command.Runner
 	// Flush, List and Move are the commands of the agent's config. Each may be empty.
 	Flush, List, Move []string
+	// MayFlush returns why Flush must not run now, or nil. It may be nil.
+	MayFlush func(context.Context) error
 	// Stream runs List. Default: Runner.Stream.
 	Stream stream
 	// Mover moves the queue if Move is empty. It and Leftover may be nil.
@@ -122,6 +124,9 @@ func New(c Config) *Keeper {
 	}
 	if c.ReportFlow == nil {
 		c.ReportFlow = func(*v1.MailFlow) {}
+	}
+	if c.MayFlush == nil {
+		c.MayFlush = func(context.Context) error { return nil }
 	}
 	k := &Keeper{c: c}
 	k.changing.Store(c.Leftover != nil && c.Leftover.Exists())
@@ -243,10 +248,20 @@ func (k *Keeper) flush(ctx context.Context, s State) {
 		return
 	}
 	k.flushedAt, k.flushError = time.Now(), diagnosis.Text{}
-	if _, err := k.c.Runner.Output(ctx, k.c.Flush); err != nil {
-		k.flushError = diagnosis.Sprintf("%v; fix: correct the command `flush_queue` of daemon %s", err, k.c.Runner.Spec.Name)
+	if err := k.runFlush(ctx); err != nil {
+		k.flushError = diagnosis.Of(err)
 		k.flushedAt = time.Now().Add(listDrainEvery - every) // the daemon may still be starting
 	}
+}
+
+func (k *Keeper) runFlush(ctx context.Context) error {
+	if err := k.c.MayFlush(ctx); err != nil {
+		return err
+	}
+	if _, err := k.c.Runner.Output(ctx, k.c.Flush); err != nil {
+		return diagnosis.Errorf("%v; fix: correct the command `flush_queue` of daemon %s", err, k.c.Runner.Spec.Name)
+	}
+	return nil
 }
 
 // summarize updates k.summary if that is due.
