@@ -78,6 +78,12 @@ func (m *Member) mayLackCertificates(address string) error {
 	return cmp.Or(onlyLoopback(address), onlyLoopback(cmp.Or(m.cfg.RaftListen, m.identity.RaftAddress)))
 }
 
+// isOpenToHost reports whether every account on this host is an admin, and this member has not created
+// the cluster that way. A network in memory has no such accounts.
+func (m *Member) isOpenToHost() bool {
+	return !m.cfg.secure() && !m.cfg.Dev && !m.identity.NoCertificates && m.cfg.Network.Listen == nil
+}
+
 func onlyLoopback(address string) error {
 	if _, _, err := hostport.Split(address); err != nil {
 		return fmt.Errorf("address %w", err)

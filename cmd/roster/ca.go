@@ -19,7 +19,7 @@ func newCA(sh *shell) *cobra.Command {
 		`The cluster's own certificate authority issues the certificates of members, agents and
 users. "roster init" creates it. To revoke a certificate, or to use an external authority, see
 "roster certs" instead. Neither command is about the certificates of your mail servers.`,
-		newCAStatus(sh), newCARotate(sh), newCAExport(sh))
+		newCAStatus(sh), newCACreate(sh), newCARotate(sh), newCAExport(sh))
 }
 
 func newCAStatus(sh *shell) *cobra.Command {

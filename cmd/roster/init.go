@@ -16,7 +16,7 @@ import (
 )
 
 // defaultData is the data folder of a member, as packages create it.
-const defaultData = "/var/lib/roster/member"
+const defaultData = connect.DefaultData
 
 // memberFlags has the data folder, the name and the addresses of a new member.
 type memberFlags struct {
@@ -70,11 +70,34 @@ func (p *memberFlags) certificatesFrom(first *authority.First) raftnode.Certific
 	}}
 }
 
+// firstCertificates returns where the first member of a new cluster gets its certificate. external are the
+// files that flags or variables name.
+func (p *memberFlags) firstCertificates(cluster string, validity time.Duration, external identity.Files, without bool) (none raftnode.Certificates, _ error) {
+	switch {
+	case without && !p.local():
+		return none, exit.Usagef("--no-certificates works only with loopback addresses; fix: leave out that flag")
+	case without && !external.IsZero():
+		return none, exit.Usagef("--no-certificates is given together with a certificate; fix: leave out --ca, --cert and --key, and unset their variables")
+	case without:
+		return none, nil
+	case !external.IsZero():
+		return raftnode.Certificates{External: true}, nil
+	}
+	if old := identity.In(p.dir); old.Exist() && raftnode.CheckUnused(p.dir) == nil {
+		return none, fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
+	}
+	first, err := authority.NewFirst(cluster, validity)
+	if err != nil {
+		return none, fmt.Errorf("init: %w", err)
+	}
+	return p.certificatesFrom(first), nil
+}
+
 func newInit(sh *shell) *cobra.Command {
 	var place memberFlags
 	var cluster string
 	var timing timingFlags
-	var own bool
+	var without bool
 	var validity time.Duration
 	cmd := &cobra.Command{
 		Use:   "init --cluster NAME --name NAME",
@@ -91,10 +114,8 @@ host of the first member. It does these steps:
 Without --start, start the member yourself with "roster server". To add more members, run
 "roster join" on their hosts.
 
-The command skips step 2 in two cases:
-
-- You give the files of an external authority, with --ca, --cert and --key.
-- All addresses are loopback addresses, and you give neither --start nor --own-authority.
+The command skips step 2 if you give the files of an external authority, with --ca, --cert and
+--key. It also does that with --no-certificates, which works only with loopback addresses.
 
 --profile says how long the members wait for each other. All members use the same profile:
 
@@ -107,7 +128,10 @@ The command skips step 2 in two cases:
 	place.addTo(cmd)
 	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, wait until it leads, and print the commands for other hosts")
 	cmd.Flags().StringVar(&cluster, "cluster", "", "`name` of the cluster")
-	cmd.Flags().BoolVar(&own, "own-authority", false, "create a certificate authority even if all addresses are loopback addresses")
+	cmd.Flags().Bool("own-authority", false, "create the cluster's own certificate authority; this is the default")
+	cmd.Flags().BoolVar(&without, "no-certificates", false, "use no certificates, for a trial; every account on this host is then an admin")
+	exclude(cmd, "no-certificates", "own-authority")
+	exclude(cmd, "no-certificates", "start")
 	cmd.Flags().DurationVar(&validity, "certificate-validity", authority.Validity, "certificates are valid for this `duration`; Roster renews them after two thirds of that time")
 	timing.addTo(cmd, "lan", "timing `profile`: lan, wan or relaxed")
 
@@ -123,17 +147,9 @@ The command skips step 2 in two cases:
 		if err := place.checkStart(cmd.Context(), sh); err != nil {
 			return err
 		}
-		var certificates raftnode.Certificates
-		needsAuthority := own || place.start || !place.local()
-		if sh.connect.Files.IsZero() && needsAuthority {
-			if old := identity.In(place.dir); old.Exist() && raftnode.CheckUnused(place.dir) == nil {
-				return fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
-			}
-			first, err := authority.NewFirst(cluster, validity)
-			if err != nil {
-				return fmt.Errorf("init: %w", err)
-			}
-			certificates = place.certificatesFrom(first)
+		certificates, err := place.firstCertificates(cluster, validity, sh.connect.Files, without)
+		if err != nil {
+			return err
 		}
 		made, err := raftnode.InitWith(place.dir, raftnode.InitOptions{
 			ClusterName: cluster, MemberName: place.name, RaftAddress: place.raftAddress, Address: place.address,
@@ -158,15 +174,10 @@ The command skips step 2 in two cases:
 		}
 		given := serverFlags(sh.connect.Files, made.Name)
 		sh.printLine("Start it:            %s", startCommand(place.dir, given))
-		if given == "" {
-			sh.printLine("  with certificates: roster server --data %s --ca ca.pem --cert member-%s.pem --key member-%[2]s-key.pem", place.dir, made.Name)
-		} else {
+		if given != "" {
 			given = " --ca " + sh.connect.Files.CA + " --cert member-NAME.pem --key member-NAME-key.pem"
 		}
 		sh.printLine("Let others join it:  roster join --member %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT%s", made.Address, given)
-		if given == "" {
-			sh.printLine("  with certificates: add --ca ca.pem --cert member-NAME.pem --key member-NAME-key.pem")
-		}
 		return nil
 	}
 	return cmd

@@ -43,9 +43,7 @@ func (sh *shell) noteLoopback(address, raftAddress string) {
 }
 
 // printOwnSteps prints the next steps for the only member of a cluster that has its own
-// authority. It also makes a context for the admin, so that later commands need no flags.
-// If only this machine reaches the member, the cluster may be a test, and nothing outside of
-// the data folder is changed.
+// authority. It also makes the user its admin, so that later commands need no flags.
 func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) error {
 	folder, err := filepath.Abs(authority.AdminFolder(dir))
 	if err != nil {
@@ -58,18 +56,22 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 	return nil
 }
 
-// becomeAdmin saves a context for the admin, unless the cluster is local. It says how to be the admin.
+// becomeAdmin makes the user an admin, and says how. If only this machine reaches the member, the cluster
+// may be a trial. It then gets no context, which would also apply to other addresses.
 func (sh *shell) becomeAdmin(made raftnode.Identity, admin identity.Files, local bool) {
 	var path string
 	var err error
-	if !local {
-		if path, err = saveAdmin(made, admin); err != nil {
-			sh.printLine("No context was saved: %v", err)
-		}
+	if local {
+		path, err = connect.RememberLocalAdmin(made.Address, filepath.Dir(admin.Cert))
+	} else if path, err = saveAdmin(made, admin); err != nil {
+		sh.printLine("No context was saved: %v", err)
 	}
-	if local || err != nil {
+	switch {
+	case err != nil:
 		sh.printLine("Be its admin:       export ROSTER_MEMBERS=%s ROSTER_CA=%s ROSTER_CERT=%s ROSTER_KEY=%s", made.Address, admin.CA, admin.Cert, admin.Key)
-	} else {
+	case local && made.Address != connect.DefaultMember:
+		sh.printLine("Be its admin:       export ROSTER_MEMBERS=%s", made.Address)
+	default:
 		sh.printLine("Be its admin:       you are, by %s", path)
 	}
 }

@@ -23,7 +23,18 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"roster": main})
+	testscript.Main(ownHome{m}, map[string]func(){"roster": main})
+}
+
+// ownHome keeps what `roster init` remembers out of the real user's home.
+type ownHome struct{ *testing.M }
+
+func (m ownHome) Run() int {
+	dir, err := os.MkdirTemp("", "roster-config")
+	must(err)
+	defer os.RemoveAll(dir)
+	must(os.Setenv("XDG_CONFIG_HOME", dir))
+	return m.M.Run()
 }
 
 // The scripts in testdata/script run the commands with simulated members.

@@ -41,7 +41,7 @@ func TestARestoreWithoutAnAuthorityNeedsNoRecoveryFile(t *testing.T) {
 	t.Parallel()
 	c := &ownCluster{t: t, dir: t.TempDir()}
 	c.first = c.newMember("m1")
-	c.ok(c.first.with("init", "--cluster", "c")...)
+	c.ok(c.first.with("init", "--cluster", "c", "--no-certificates")...)
 	c.start(c.first)
 	snapshot, recovery := filepath.Join(c.dir, "snapshot"), filepath.Join(c.dir, "recovery")
 	c.until("the cluster is founded", func() bool { return c.first.member.State().Cluster() != nil })

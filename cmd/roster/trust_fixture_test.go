@@ -48,7 +48,7 @@ func startOwnCluster(t *testing.T, initFlags ...string) *ownCluster {
 	t.Helper()
 	c := &ownCluster{t: t, dir: t.TempDir()}
 	c.first = c.newMember("m1")
-	c.ok(c.first.with(append([]string{"init", "--cluster", "c", "--own-authority"}, initFlags...)...)...)
+	c.ok(c.first.with(append([]string{"init", "--cluster", "c"}, initFlags...)...)...)
 	c.start(c.first)
 	c.admin("ca", "status")
 	return c

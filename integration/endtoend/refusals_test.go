@@ -272,7 +272,7 @@ func badStarts(t *testing.T, c *cluster.Cluster) {
 	})
 	t.Run("without certificates beyond loopback", func(t *testing.T) {
 		data := filepath.Join(loopback.Dir(t), "data")
-		cluster.Run(t, "init", "--data", data, "--cluster", "open", "--name", "m", "--address", loopback.Address(ports[0]), "--raft-address", loopback.Address(ports[1])).OK(t)
+		cluster.Run(t, "init", "--no-certificates", "--data", data, "--cluster", "open", "--name", "m", "--address", loopback.Address(ports[0]), "--raft-address", loopback.Address(ports[1])).OK(t)
 		refused(t, cluster.Run(t, "server", "--data", data, "--listen", fmt.Sprintf("0.0.0.0:%d", ports[0])), 1, "loopback")
 		refused(t, cluster.Run(t, "node", "list", "--member", "192.0.2.1:7100"), 1, "loopback")
 	})

@@ -71,7 +71,7 @@ daemons:
 		}
 	}
 
-	h.Run("roster", "init", "--cluster", "mail", "--name", "m1", "--data", data)
+	h.Run("roster", "init", "--no-certificates", "--cluster", "mail", "--name", "m1", "--data", data)
 	h.Run("systemctl", "enable", "--now", "roster-server", "roster-agent")
 	daemon := h.Run("systemctl", "show", "--value", "--property=MainPID", "dovecot")
 	await.Within(t, bound, pace, "the node serves", func() error { return frozen(h, false) })

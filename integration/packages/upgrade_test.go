@@ -48,7 +48,7 @@ daemons:
 	}
 	h.Run("cp", "/srv/agent.yaml", "/etc/roster/agent.yaml")
 	letAct(h)
-	h.Run("roster", "init", "--cluster", "mail", "--name", "m1", "--data", "/var/lib/roster/member")
+	h.Run("roster", "init", "--no-certificates", "--cluster", "mail", "--name", "m1", "--data", "/var/lib/roster/member")
 	h.Run("systemctl", "enable", "--now", "roster-server", "roster-agent")
 	await.Within(t, bound, pace, "the node has joined", func() error {
 		if out, err := h.Command("roster", "node", "get", "mail-1").CombinedOutput(); err != nil {

@@ -207,7 +207,7 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	for i, unit := range members {
 		place := fmt.Sprintf("--data /var/lib/roster/m%d --name m%[1]d --address 127.0.0.1:74%[2]d1 --raft-address 127.0.0.1:74%[2]d0", i+1, i)
 		if i == 0 {
-			run("init --cluster frozen --profile relaxed " + place)
+			run("init --no-certificates --cluster frozen --profile relaxed " + place)
 		} else {
 			run("join --member 127.0.0.1:7401 " + place)
 		}

@@ -34,8 +34,8 @@ type InitOptions struct {
 	MemberID string
 }
 
-// Init creates a cluster with one member in an empty directory. It chooses random ids,
-// and writes a Raft configuration in which this member is the only voter. Call Init once
+// Init creates a cluster without certificates, with one member in an empty directory. It chooses
+// random ids, and writes a Raft configuration in which this member is the only voter. Call Init once
 // per cluster. Further members use PrepareJoin.
 func Init(dir string, o InitOptions) (Identity, error) { return InitWith(dir, o, Certificates{}) }
 
@@ -65,7 +65,7 @@ func InitWith(dir string, o InitOptions, c Certificates) (Identity, error) {
 	identity := Identity{
 		ID: cmp.Or(o.MemberID, NewMemberID()), Name: o.MemberName, ClusterID: uuid.NewString(), ClusterName: o.ClusterName,
 		RaftAddress: o.RaftAddress, Address: o.Address, Profile: o.Profile, RoundTripMS: o.RoundTripMS,
-		Epoch: epochAfter(0, time.Now()), Certificates: c.used(),
+		Epoch: epochAfter(0, time.Now()), Certificates: c.used(), NoCertificates: !c.used(),
 	}
 	if err := errors.Join(identity.Validate(), checkFirstCommands(identity)); err != nil {
 		return Identity{}, fmt.Errorf("init: %w", err)

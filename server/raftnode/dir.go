@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 )
 
@@ -43,6 +45,14 @@ func lockDir(dir string) (*os.File, error) {
 		_, _ = fmt.Fprintf(file, "%d\n", os.Getpid())
 	}
 	return file, nil
+}
+
+// Runs reports whether the process that has last locked a data directory still exists. It takes no
+// lock, so it cannot disturb a member that starts.
+func Runs(dir string) bool {
+	text, _ := os.ReadFile(filepath.Join(dir, lockName)) // without it, there is no process id
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	return err == nil && pid > 0 && !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
 }
 
 // holder returns the process id in the lock file, as text for an error. The text is

@@ -34,6 +34,8 @@ type Identity struct {
 	// Certificates means that the member has run with certificates. It must not run
 	// without them.
 	Certificates bool
+	// NoCertificates means that this member has created its cluster without certificates, on purpose.
+	NoCertificates bool
 	// Epoch identifies the history that the member's data belongs to. Members of different
 	// histories do not talk to each other. Zero: member.json has no epoch, and the epoch in
 	// the state applies.

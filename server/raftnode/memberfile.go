@@ -28,8 +28,9 @@ var ErrNewerFormat = errors.New("a newer version of Roster wrote this file")
 type identityFile struct {
 	checkedFields
 	// An operator can delete Certificates from the file to run without certificates.
-	Certificates bool   `json:"certificates,omitempty"`
-	Checksum     string `json:"checksum"`
+	Certificates   bool   `json:"certificates,omitempty"`
+	NoCertificates bool   `json:"no_certificates,omitempty"`
+	Checksum       string `json:"checksum"`
 }
 
 // checkedFields are the fields that the checksum covers. They never change. The profile is
@@ -94,7 +95,7 @@ func Load(dir string) (Identity, error) {
 	identity := Identity{
 		ID: file.ID, Name: file.Name, ClusterID: file.ClusterID, ClusterName: file.ClusterName,
 		RaftAddress: file.RaftAddress, Address: file.Address, Profile: profile, RoundTripMS: file.RoundTripMS,
-		Certificates: file.Certificates, Epoch: file.Epoch, Replaces: file.Replaces,
+		Certificates: file.Certificates, NoCertificates: file.NoCertificates, Epoch: file.Epoch, Replaces: file.Replaces,
 		Refused: file.Refused, Removed: file.Removed,
 	}
 	if err := identity.Validate(); err != nil {
@@ -150,7 +151,7 @@ func (n *Node) updateMemberFile(change func(*Identity)) error {
 
 // write replaces member.json as a whole, so that a crash never leaves a partial file.
 func (i Identity) write(dir string) error {
-	file := identityFile{Certificates: i.Certificates, checkedFields: checkedFields{
+	file := identityFile{Certificates: i.Certificates, NoCertificates: i.NoCertificates, checkedFields: checkedFields{
 		Format: identityFormat, ID: i.ID, Name: i.Name, ClusterID: i.ClusterID, ClusterName: i.ClusterName,
 		RaftAddress: i.RaftAddress, Address: i.Address, Profile: enum.Word(i.Profile), RoundTripMS: i.RoundTripMS,
 		Epoch: i.Epoch, Replaces: i.Replaces, Refused: i.Refused, Removed: i.Removed,

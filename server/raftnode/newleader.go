@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -88,6 +89,7 @@ func firstCommands(identity Identity, self *v1.Member) []*storev1.Envelope {
 		{Command: fsm.Command(&storev1.InitCluster{Cluster: &v1.Cluster{
 			Id: identity.ClusterID, Name: identity.ClusterName,
 			Epoch: identity.Epoch, Profile: identity.Profile, RoundTripMs: identity.RoundTripMS, Schema: self.GetMaxSchema(),
+			NoCertificates: identity.NoCertificates && self.GetMaxSchema() >= schema.Sixth,
 		}})},
 		{Command: fsm.Command(&storev1.PutMember{Member: self})},
 	}

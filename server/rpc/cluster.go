@@ -65,7 +65,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	faults, warnings := c.Peer.Secondaries.Problems(state, stale, time.Now())
 	s := c.status.Compute(status.Input{
 		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
-		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev,
+		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev, OpenToHost: c.OpenToHost,
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		RefusedNodes:    append(refusedNodes, c.Hub.RefusedNodes()...),
 		MissingMetrics:  c.Hub.MissingMetrics(),

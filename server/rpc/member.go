@@ -32,6 +32,8 @@ type Member struct {
 	WithTimings func(*v1.Topology) *v1.Topology
 	// Dev means that the member runs in roster dev.
 	Dev bool
+	// OpenToHost is as in status.Input.
+	OpenToHost bool
 	// Survival returns what is known about the losses that a state would survive.
 	Survival func(*fsm.State) *v1.Survival
 	// Queries is the queue for what-if queries. All servers of a member share it.

@@ -30,6 +30,8 @@ type Input struct {
 	Voters     []string
 	// Dev means that the cluster is that of roster dev. The fixes then name its commands.
 	Dev bool
+	// OpenToHost means that the answering member has no certificates, so every account on its host is an admin.
+	OpenToHost bool
 	// Contacts says whether members answer. A member without an entry is unknown.
 	Contacts map[string]Contact
 	// Conflicts are the processes that members refuse to talk to.

@@ -39,6 +39,7 @@ var otherKind = kind{effect: reasons.EffectUnknown, command: "roster status --al
 var kinds = map[string]kind{
 	reasons.SeriesConflict: {effect: reasons.EffectMailAtRisk, command: getNode},
 	reasons.UsersMixed:     {effect: reasons.EffectMailAtRisk, command: agentCheck},
+	reasons.NoCertificates: {effect: reasons.EffectExposed},
 	reasons.SenderFault:    {effect: reasons.EffectMailWaits, command: agentCheck},
 	reasons.MailStalls:     {effect: reasons.EffectMailWaits},
 

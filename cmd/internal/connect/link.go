@@ -52,6 +52,9 @@ func (f *Flags) Open() (*Link, error) {
 	if len(f.Members) == 0 {
 		f.Members, f.guessed = []string{DefaultMember}, true
 	}
+	if f.Files.IsZero() && !f.only {
+		f.Files = localAdmin(f.Members[0])
+	}
 	link := &Link{known: f.knownMembers()}
 	link.known.log = f.serviceLog
 	config := client.Config{Members: f.Members, ClusterID: f.ClusterID}

@@ -42,7 +42,9 @@ func (m *Member) init(c *Cluster) {
 		"--address", m.Address, "--raft-address", m.RaftAddress, "--profile", c.profile,
 	}
 	if c.validity != 0 {
-		args = append(args, "--own-authority", "--certificate-validity", c.validity.String())
+		args = append(args, "--certificate-validity", c.validity.String())
+	} else if !c.external {
+		args = append(args, "--no-certificates")
 	}
 	Run(c.t, append(args, c.tls("member", m.Name)...)...).OK(c.t)
 }
