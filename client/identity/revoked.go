@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -20,6 +21,27 @@ func (i Identity) Party() string {
 	return string(i.Role) + "/" + i.Name
 }
 
+// AllUsers is the party of a revocation that covers the certificates of every user. A restore makes one,
+// since it does not know whose certificates were revoked after its snapshot. It does not cover hosts.
+const AllUsers = "user/*"
+
+// HostPrefix begins the name of a viewer that is the host of a balancer or a verifier.
+const HostPrefix = "host-"
+
+// RevokedAt returns when the certificates of this identity were last revoked, or the zero time.
+// ofParty returns that for one party.
+func (i Identity) RevokedAt(ofParty func(party string) time.Time) time.Time {
+	own := ofParty(i.Party())
+	isHost := i.Role == Viewer && strings.HasPrefix(i.Name, HostPrefix)
+	if !i.Role.IsUser() || isHost {
+		return own
+	}
+	if all := ofParty(AllUsers); all.After(own) {
+		return all
+	}
+	return own
+}
+
 // CheckRevoked returns an error if a certificate was revoked. revokedAt returns when the
 // certificates of a party were last revoked, or the zero time.
 func CheckRevoked(leaf *x509.Certificate, revokedAt func(party string) time.Time) error {
@@ -27,7 +49,7 @@ func CheckRevoked(leaf *x509.Certificate, revokedAt func(party string) time.Time
 	if err != nil {
 		return err
 	}
-	at := revokedAt(who.Party())
+	at := who.RevokedAt(revokedAt)
 	if at.IsZero() || leaf.NotBefore.After(at) {
 		return nil
 	}

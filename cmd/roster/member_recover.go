@@ -69,7 +69,7 @@ each other. In step 4, give the member's new --address and --raft-address.`,
 		}
 		sh.printLine("\nMember %s is the only one of cluster %s now.\n", recovered.Name, recovered.ClusterName)
 		if recovered.Certificates {
-			sh.printOldRights(identity.In(dir).Exist(), "this member's last entry")
+			sh.printOldRights(identity.In(dir).Exist(), "certificates that were created or revoked after this member's last entry")
 			sh.printLine("")
 		}
 		sh.noteLoopback(recovered.Address, recovered.RaftAddress)

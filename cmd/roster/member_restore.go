@@ -17,6 +17,7 @@ import (
 func newMemberRestore(sh *shell) *cobra.Command {
 	var place memberFlags
 	var from, recovery string
+	var keepUsers bool
 	cmd := &cobra.Command{
 		Use:   "restore --from FILE --name NAME",
 		Short: "Restore the cluster from a snapshot",
@@ -30,7 +31,8 @@ loses less data.
 2. Start the member with "roster server".
 3. Add more members with "roster join". The cluster refuses its old members and all old join
    tokens.
-4. If you revoked certificates after the snapshot, revoke them again.
+4. Give each user a new certificate. The restore revokes the old ones, since the snapshot lacks
+   later revocations. Agents, and the hosts of balancers and verifiers, keep theirs.
 5. Run "roster status". It names the nodes whose services have changed after the snapshot. Run
    "roster node adopt" for each of them.
 
@@ -46,6 +48,7 @@ docs/operate/members.md.`,
 	must(cmd.MarkFlagFilename("from"))
 	cmd.Flags().StringVar(&recovery, "recovery-file", "", "recovery `file` of the certificate authority, which \"roster ca export\" wrote")
 	must(cmd.MarkFlagFilename("recovery-file"))
+	cmd.Flags().BoolVar(&keepUsers, "allow-revoked-users", false, "keep the certificates of users valid, also those that you revoked after the snapshot")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		named := error(nil)
 		if from == "" {
@@ -75,13 +78,15 @@ docs/operate/members.md.`,
 			}
 			certificates = place.certificatesFrom(first)
 		}
+		newAuthority := own && recovery == "" // it knows no old certificate
+		certificates.RevokeUsers = !keepUsers && !newAuthority
 		if err := restored.Write(certificates); err != nil {
 			return err
 		}
 		if err := keepOwner(place.dir); err != nil {
 			return fmt.Errorf("%w\n  fix: move %s away and run this again", err, place.dir)
 		}
-		sh.printRestored(restored.Restored, own, own && recovery == "")
+		sh.printRestored(restored.Restored, own, newAuthority, keepUsers)
 		sh.noteLoopback(place.address, place.raftAddress)
 		if err := sh.printData(memberFolder(place.dir, restored.Identity)); err != nil {
 			return err
@@ -95,7 +100,7 @@ docs/operate/members.md.`,
 	return cmd
 }
 
-func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority bool) {
+func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority, keepUsers bool) {
 	sh.printLine("Cluster %s (%s) is restored with one member, %s (%s).\n", restored.ClusterName, restored.ClusterID, restored.Name, restored.ID)
 	sh.printLine("  state       index %d, %s; what came later is lost", restored.Index, timeText(restored.Saved))
 	sh.printLine("  nodes       %d", restored.Nodes)
@@ -104,19 +109,32 @@ func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority bo
 		sh.printLine("\nThe certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
 		return
 	}
-	sh.printOldRights(own, "the snapshot")
+	if keepUsers {
+		sh.printOldRights(own, "certificates that were created or revoked after the snapshot")
+	} else {
+		sh.printLine("  users       their certificates are revoked; %s", newUserCertificates(own))
+		sh.printOldRights(own, "certificates of hosts that were created or revoked after the snapshot")
+	}
 	sh.printLine("")
+}
+
+// newUserCertificates says how users get a certificate after a restore.
+func newUserCertificates(own bool) string {
+	if own {
+		return "issue new ones with `roster user create`"
+	}
+	return "in five minutes, issue new ones with your authority"
 }
 
 // printOldRights says which certificates a restore or a recovery ends, and what it cannot
 // know of the time after the last entry that it has.
-func (sh *shell) printOldRights(own bool, last string) {
+func (sh *shell) printOldRights(own bool, unknown string) {
 	if own {
 		sh.printLine("  ended       all join tokens, and the certificates of the forgotten members")
 	} else {
 		sh.printLine("  members     certificates of the forgotten members can join again; for a host that is lost, run `roster certs revoke member/NAME`")
 	}
-	sh.printLine("  not known   certificates that were created or revoked after %s: all of them are accepted", last)
+	sh.printLine("  not known   %s: all of them are accepted", unknown)
 	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke`")
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"roster/client"
+	"roster/client/identity"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	"roster/server/raftnode"
@@ -38,7 +39,7 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	c := startOwnCluster(t)
-	old, listed, token, anna := c.first, c.join("m2"), c.token("member"), c.user("anna", "viewer")
+	old, listed, token := c.first, c.join("m2"), c.token("member")
 	restore := c.backup()
 	later := c.join("m3")
 	old.stop()
@@ -46,9 +47,6 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	c.first = c.newMember("m1")
 	c.ok(c.first.with(restore...)...)
 	c.start(c.first)
-	if _, err := c.as(anna, "node", "list"); err != nil {
-		t.Errorf("a user: %v", err)
-	}
 	c.wantNoRights("the member whose name the new one has", old)
 	c.wantNoRights("a member in the snapshot", listed)
 	c.wantNoRights("a member that joined after the snapshot", later)
@@ -63,6 +61,41 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	c.wantNoRights("a member that joined after the snapshot, and whose name is in use again", later)
 	if _, err := c.as(c.first.dir, "user", "create", "ben", "--role", "admin", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
 		t.Errorf("the restored member: %v", err)
+	}
+}
+
+func TestARestoreAdmitsNoOlderUser(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	c := startOwnCluster(t)
+	users := []string{c.adminDir(), c.user("eve", "admin"), c.user("vic", "viewer"), c.user(identity.HostPrefix+"master", "operator")}
+	balancer := c.user(identity.HostPrefix+"lb", "viewer")
+	restore := c.backup()
+	users = append(users, c.user("newer", "admin"))
+	c.admin("certs", "revoke", "user/eve", "--yes")
+	restoreWith := func(flags ...string) {
+		c.first.stop()
+		c.first = c.newMember("m1")
+		c.ok(c.first.with(append(restore, flags...)...)...)
+		c.start(c.first)
+	}
+
+	restoreWith()
+	c.admin("token", "list")
+	for _, dir := range users {
+		if _, err := c.as(dir, "node", "list"); client.Reason(err) != "REVOKED" {
+			t.Errorf("%s: %v", dir, err)
+		}
+	}
+	for _, dir := range []string{balancer, c.user("vic", "viewer")} {
+		if _, err := c.as(dir, "node", "list"); err != nil {
+			t.Errorf("%s: %v", dir, err)
+		}
+	}
+
+	restoreWith("--allow-revoked-users")
+	if _, err := c.as(users[1], "node", "list"); err != nil {
+		t.Errorf("with consent: %v", err)
 	}
 }
 
@@ -106,7 +139,7 @@ func TestAfterARestoreCertificatesNewerThanTheSnapshotCanBeRevoked(t *testing.T)
 	folders := map[string]string{"user/anna": c.user("anna", "admin"), "agent/mail-1": filepath.Join(c.dir, "agent"), "member/m2": c.join("m2").dir}
 	c.first.stop()
 	c.first = c.newMember("m1")
-	c.ok(c.first.with(restore...)...)
+	c.ok(c.first.with(append(restore, "--allow-revoked-users")...)...)
 	c.start(c.first)
 	for party, dir := range folders {
 		if answer := decode[struct{ Unknown bool }](t, c.admin("certs", "revoke", party, "--yes", "-o", "json")); !answer.Unknown {

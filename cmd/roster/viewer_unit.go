@@ -15,7 +15,6 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
-	"roster/internal/render"
 	"roster/proto/atomicfile"
 	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
@@ -112,5 +111,5 @@ func hasHostCertificate(files identity.Files, cluster, name string) bool {
 		return false
 	}
 	who, err := identity.FromCertificate(leaf)
-	return err == nil && who == identity.Identity{Cluster: cluster, Role: identity.Viewer, Name: render.HostPrefix + name}
+	return err == nil && who == identity.Identity{Cluster: cluster, Role: identity.Viewer, Name: identity.HostPrefix + name}
 }

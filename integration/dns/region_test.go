@@ -134,7 +134,7 @@ func TestNamesOutliveARegionAllMembersAndARestore(t *testing.T) {
 	c.Members[1].Kill()
 
 	restored := c.NewMember(c.Members[0].Name, c.Members[0])
-	cluster.Run(t, append([]string{"member", "restore", "--from", snapshot}, restored.Place()...)...).OK(t)
+	cluster.Run(t, append([]string{"member", "restore", "--allow-revoked-users", "--from", snapshot}, restored.Place()...)...).OK(t)
 	servers.Open(restored, 0)
 	t.Logf("an older state is restored: the secondary has its zone after %v", leads(t, nameserver.Secondary, "imap.us", addresses[3:5]...))
 }

@@ -18,7 +18,7 @@ func TestASnapshotIsRestoredBesideAMajority(t *testing.T) {
 		s.CLI("member", "snapshot", "save", file).OK(s.t)
 		m.Stop()
 		restored := s.NewMember(m.Name, m)
-		result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, restored.Place()...)...)
+		result := cluster.Run(s.t, append([]string{"member", "restore", "--allow-revoked-users", "--from", file}, restored.Place()...)...)
 		if result.Code == 0 {
 			restored.Start()
 			keepFault(10 * time.Second)

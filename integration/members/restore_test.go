@@ -33,7 +33,7 @@ func (s *fixture) addressOf(node, service string) string {
 func (s *fixture) restoreAt(lost *cluster.Member, file string) *cluster.Member {
 	s.t.Helper()
 	m := s.NewMember(lost.Name, lost)
-	result := cluster.Run(s.t, append([]string{"member", "restore", "--from", file}, m.Place()...)...).OK(s.t)
+	result := cluster.Run(s.t, append([]string{"member", "restore", "--allow-revoked-users", "--from", file}, m.Place()...)...).OK(s.t)
 	wantWords(s.t, result.Stdout, "is restored with one member", "forgotten", "roster server --data "+m.Data, "roster join")
 	s.Members = []*cluster.Member{m}
 	m.Start()

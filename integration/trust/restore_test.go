@@ -36,9 +36,9 @@ func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
 	shown[1].Check(t, result.Stdout)
 	restored.Start()
 	c.Members = []*cluster.Member{restored}
-	cluster.Until(t, bound, "a user's certificate is still accepted", func() error {
+	cluster.Until(t, bound, "a user's older certificate is refused", func() error {
 		r := cluster.Run(t, "status", "--member", restored.Address, "--ca", user.CA, "--cert", user.Cert, "--key", user.Key)
-		if r.Code != 0 {
+		if r.Code == 0 || !strings.Contains(r.Stderr, "revoked") {
 			return errors.New(r.String())
 		}
 		return nil

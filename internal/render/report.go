@@ -12,9 +12,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// HostPrefix begins the name in the certificate that a balancer's host gets for a join token.
-const HostPrefix = "host-"
-
 const (
 	// ReportEvery is the pause between two reports with the same result.
 	ReportEvery = time.Minute

@@ -48,6 +48,8 @@ type Certificates struct {
 	Write func(revokedAt func(party string) time.Time) error
 	// External means that the member gets its certificate from an external authority.
 	External bool
+	// RevokeUsers makes a restore revoke the certificates that users have so far.
+	RevokeUsers bool
 }
 
 func (c Certificates) used() bool { return c.Write != nil || c.External }

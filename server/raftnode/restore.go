@@ -129,6 +129,11 @@ func (r *Restoration) Write(c Certificates) error {
 	if _, err := endOldRights(machine, revoked, o.Now, now); err != nil {
 		return fmt.Errorf("restore %s: %w", r.from, err)
 	}
+	if c.RevokeUsers {
+		if err := endOldUsers(machine, o.Now, now); err != nil {
+			return fmt.Errorf("restore %s: %w", r.from, err)
+		}
+	}
 	r.Certificates = c.used()
 	return wrap("restore", create(r.dir, r.Identity, func(log logStore, snapshots raft.SnapshotStore, identity Identity) error {
 		if err := c.write(machine.State().RevokedAt); err != nil {

@@ -74,7 +74,7 @@ func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 		request.Identity.Role, request.Hosts = identity.Member, r.GetHosts()
 	case v1.TokenKind_TOKEN_KIND_VIEWER:
 		// The prefix keeps a host from taking a person's name, and with it the revocations.
-		request.Identity.Role, request.Identity.Name = identity.Viewer, party.HostPrefix+r.GetName()
+		request.Identity.Role, request.Identity.Name = identity.Viewer, identity.HostPrefix+r.GetName()
 	default:
 	}
 	if err := request.Validate(); err != nil {

@@ -53,7 +53,7 @@ func joinedFrom(state *fsm.State, name, source string) bool {
 // joined with a token may take any name but that of another such host. Apply protects names in use.
 func refuseRendererName(state *fsm.State, name string, caller identity.Identity) *storev1.Refusal {
 	owner := party.Host(state, name)
-	isHost := caller.Role == identity.Viewer && strings.HasPrefix(caller.Name, party.HostPrefix)
+	isHost := caller.Role == identity.Viewer && strings.HasPrefix(caller.Name, identity.HostPrefix)
 	inUse := slice.Find(state.Renderers(), (*v1.Renderer).GetName, name) != nil
 	if !isHost || caller == owner || inUse {
 		return nil

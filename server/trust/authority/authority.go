@@ -127,7 +127,7 @@ func (s *Signer) signNow(ctx context.Context, r Request, authorities *storev1.Au
 	if authorities == nil {
 		return nil, ErrExternal
 	}
-	revoked := state.RevokedAt(r.Identity.Party())
+	revoked := r.Identity.RevokedAt(state.RevokedAt)
 	if !revoked.IsZero() && !r.Proven.IsZero() && !r.Proven.After(revoked) {
 		return nil, fmt.Errorf("%w: those of %s were revoked at %s: join again with a new token (`roster token create`)",
 			identity.ErrRevoked, r.Identity.Party(), revoked.UTC().Format(time.RFC3339))

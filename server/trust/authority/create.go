@@ -69,8 +69,8 @@ func (f *First) Write(dir, member string, revokedAt func(party string) time.Time
 	}
 	own, admin := identity.Identity{Cluster: f.cluster, Role: identity.Member, Name: member}, identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}
 	return errors.Join(
-		f.writeCertificate(dir, own, hosts, revokedAt(own.Party())),
-		f.writeCertificate(AdminFolder(dir), admin, nil, revokedAt(admin.Party())),
+		f.writeCertificate(dir, own, hosts, own.RevokedAt(revokedAt)),
+		f.writeCertificate(AdminFolder(dir), admin, nil, admin.RevokedAt(revokedAt)),
 	)
 }
 

@@ -212,7 +212,7 @@ func revoked(state *fsm.State, c *v1.ExpiringCertificate) bool {
 	if own := state.Authorities(); own != nil {
 		begin = c.GetExpireTime().AsTime().Add(-own.GetValidity().AsDuration())
 	}
-	return err == nil && !state.RevokedAt(who.Party()).Before(begin)
+	return err == nil && !who.RevokedAt(state.RevokedAt).Before(begin)
 }
 
 func exists(state *fsm.State, name string) bool {

@@ -14,13 +14,9 @@ import (
 
 	"roster/client/identity"
 	"roster/fsm"
-	"roster/internal/render"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
-
-// HostPrefix begins the name of a viewer that got its certificate with a join token.
-const HostPrefix = render.HostPrefix
 
 // Known returns all known parties, such as user/anna and agent/mail-1, sorted. seen are the
 // certificates that this member has seen.
@@ -56,7 +52,7 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 func joined(args map[string]string) (identity.Role, string) {
 	role := identity.Role(args["kind"])
 	if role == identity.Viewer {
-		return role, HostPrefix + args["name"]
+		return role, identity.HostPrefix + args["name"]
 	}
 	return role, args["name"]
 }

@@ -20,12 +20,12 @@ func RendererSilent(r *v1.Renderer, now time.Time) bool {
 // RendererRevoked reports whether the certificate of a renderer was revoked after its last report.
 func RendererRevoked(state *fsm.State, r *v1.Renderer) bool {
 	who, _ := identity.Parse(r.GetActor()) // without an identity, nothing is revoked
-	return state.RevokedAt(who.Party()).After(r.GetReportTime().AsTime())
+	return who.RevokedAt(state.RevokedAt).After(r.GetReportTime().AsTime())
 }
 
 // Host returns the identity that a viewer's token gives to the host with a name.
 func Host(state *fsm.State, name string) identity.Identity {
-	return identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Viewer, Name: HostPrefix + name}
+	return identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Viewer, Name: identity.HostPrefix + name}
 }
 
 // HostJoin returns the event of the last use of a viewer's token for a name, or nil.

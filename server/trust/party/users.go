@@ -33,7 +33,7 @@ func Users(state *fsm.State, seen []*x509.Certificate) (users []*v1.User) {
 		if !u.expires.IsZero() {
 			one.ExpireTime = timestamppb.New(u.expires)
 		}
-		if at := state.RevokedAt(who.Party()); u.revokedBy(at) {
+		if at := who.RevokedAt(state.RevokedAt); u.revokedBy(at) {
 			one.RevokeTime = timestamppb.New(at)
 		}
 		users = append(users, one)
@@ -55,7 +55,7 @@ func WaitingUsers(state *fsm.State, seen []*x509.Certificate, now time.Time) (na
 	for who, u := range usersOf(state, seen) {
 		renewed := authorities.GetIssuer() == 1 && u.issued.After(authorities.GetIssuerTime().AsTime())
 		expired := !u.expires.IsZero() && now.After(u.expires) && u.acted.Before(u.expires)
-		if !renewed && !expired && !u.revokedBy(state.RevokedAt(who.Party())) {
+		if !renewed && !expired && !u.revokedBy(who.RevokedAt(state.RevokedAt)) {
 			names = append(names, who.Name)
 		}
 	}
