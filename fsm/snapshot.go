@@ -26,6 +26,9 @@ type Snapshot struct{ state *State }
 // Index returns the Raft index of the captured state.
 func (s *Snapshot) Index() uint64 { return s.state.Index() }
 
+// Schema returns the schema of the captured state, or 0 if it has no cluster.
+func (s *Snapshot) Schema() uint32 { return s.state.Cluster().GetSchema() }
+
 // WriteTo writes the state as records. Each record follows its length, which is
 // a varint. The header is first, the trailer last, and the other records are
 // sorted by kind.

@@ -53,7 +53,7 @@ func Open(cfg Config) (_ *Node, err error) {
 	}
 	n.watch.committed, n.watch.periods = n.CommitIndex, n.periods.times
 	n.conflicts.seen = map[Conflict]time.Time{}
-	n.replica = &replica{machine: cfg.Machine, stop: n.stop, dir: cfg.Dir, committed: n.committed}
+	n.replica = &replica{machine: cfg.Machine, stop: n.stop, dir: cfg.Dir, log: cfg.Logger, committed: n.committed}
 	if n.timing, err = timingOf(cfg.Profile, cfg.RoundTripMS); err != nil {
 		return nil, err
 	}

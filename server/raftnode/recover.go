@@ -3,6 +3,7 @@ package raftnode
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -177,7 +178,7 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 	if err := syncDir(r.dir); err != nil {
 		return Identity{}, err
 	}
-	fresh := &replica{machine: fsm.New(), stop: func(error) {}, dir: r.dir}
+	fresh := &replica{machine: fsm.New(), stop: func(error) {}, dir: r.dir, log: slog.New(slog.DiscardHandler)}
 	amended := &amendedLog{LogStore: r.log, after: before.LastIndex, term: before.LastTerm, entries: append([][]byte{entry}, more...)}
 	err = catchPanic(func() error {
 		return raft.RecoverCluster(offlineConfig(identity), fresh, amended, r.log, r.snapshots, offlineTransport(identity), singleVoter(identity))

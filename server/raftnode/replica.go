@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -23,6 +24,7 @@ type replica struct {
 	// stop makes the member stop.
 	stop func(error)
 	dir  string
+	log  *slog.Logger
 	// committed is called before an entry is applied. It may be nil.
 	committed func(*raft.Log)
 
@@ -54,11 +56,13 @@ func (r *replica) Apply(entry *raft.Log) any {
 	if r.committed != nil {
 		r.committed(entry)
 	}
+	before := r.machine.Snapshot()
 	results, err := r.machine.Apply(entry.Index, entry.Data)
 	if err != nil {
 		return applyResult{err: r.fail(fmt.Errorf("%w at entry %d: %w. Nothing further is applied here, nothing is lost on the other members. Fix: %s",
 			ErrStateMachine, entry.Index, err, fixBroken(r.dir, err)))}
 	}
+	r.keepOldSchema(before)
 	if t, ok := timeOfEntry(entry.Data); ok {
 		r.recordTime(t)
 	}
@@ -90,9 +94,11 @@ func (r *replica) Restore(source io.ReadCloser) error {
 	if err := r.failure(); err != nil {
 		return err
 	}
+	before := r.machine.Snapshot()
 	if err := r.recordRestore(r.machine.Restore(source)); err != nil {
 		return err
 	}
+	r.keepOldSchema(before)
 	state := r.machine.State()
 	if created := state.Cluster().GetCreateTime(); created.IsValid() {
 		r.recordTime(created.AsTime())
