@@ -1,10 +1,6 @@
 package agent
 
-import (
-	"roster/agent/config"
-	filev1 "roster/proto/roster/file/v1"
-	v1 "roster/proto/roster/v1"
-)
+import "roster/agent/config"
 
 // DefaultDir is the data folder that Roster's installation packages create.
 const DefaultDir = config.DefaultDir
@@ -37,9 +33,6 @@ func WriteFirstConfig(path string) (bool, error) { return config.WriteFirst(path
 
 // WriteNewConfig writes a config file. It fails if the file exists.
 func WriteNewConfig(path string, text []byte) error { return config.WriteNew(path, text) }
-
-// MixesUsers returns a warning for a Dovecot whose users other nodes may open at the same time, or nil.
-func MixesUsers(d *filev1.DaemonConfig) *v1.Reason { return config.MixesUsers(d) }
 
 // Discovery has what the operator says about a host. Its method Discover makes a config from that.
 type Discovery = config.Discovery

@@ -53,7 +53,7 @@ func (d inspectedDaemon) Inspect(ctx context.Context) (*filev1.DaemonCheck, erro
 	}
 	seen.AddWarning(decide.WarnStartFailed, worker.ReadStartFailure(spec.Dir))
 	c.Running, c.Pid, c.QueuedMessages, c.Detail = seen.Running || seen.Adoptable, seen.PID, seen.Queued, decide.Detail(seen).String()
-	in := watch.Inspection{Daemon: d.Daemon, MixesUsers: config.MixesUsers(d.Config)}
+	in := watch.Inspection{Daemon: d.Daemon}
 	prober := d.Prober
 	prober.OnHandshake = func(h probe.Handshake) { in.Handshakes = append(in.Handshakes, h) }
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(d.Agent) // the agent knows whether a port has ever answered

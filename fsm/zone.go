@@ -130,7 +130,11 @@ func (d *draft) changesZone() bool {
 		}
 	}
 	for id, after := range d.nodes.rows {
-		if before := d.base.Node(id); before == nil || after == nil || !sameForZone(before, after) || d.since(schema.Third) && !sameVerdicts(before, after) {
+		before := d.base.Node(id)
+		if before == nil || after == nil || !sameForZone(before, after) || d.since(schema.Third) && !sameVerdicts(before, after) {
+			return true
+		}
+		if d.since(schema.Sixth) && !sameOpener(before, after) {
 			return true
 		}
 	}
@@ -162,4 +166,12 @@ func sameVerdicts(a, b *v1.Node) bool {
 		return was.GetState() == is.GetState() && was.GetCertificate() == is.GetCertificate() && node.Closed(a, service) == node.Closed(b, service) &&
 			proto.Equal(x.GetUnreadyTime(), y.GetUnreadyTime()) && proto.Equal(x.GetRestartTime(), y.GetRestartTime())
 	})
+}
+
+// sameOpener compares what decides whether a Dovecot on shared files gets clients beside another one.
+func sameOpener(a, b *v1.Node) bool {
+	if node.Users(a) == nil && node.Users(b) == nil {
+		return true
+	}
+	return node.Observes(a) == node.Observes(b) && node.Users(a).GetGrouping() == node.Users(b).GetGrouping()
 }

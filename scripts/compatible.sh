@@ -36,6 +36,7 @@ accepted=(
   -e '^roster/agent: (Config|Discovery|SimulatedHost|LoadConfig|New|Inspect): changed'
   # CHANGELOG.md has the upgrade step.
   -e '^roster/fsm/topology: WithoutPresetIdle: removed'
+  -e '^roster/agent: MixesUsers: removed'
 )
 if grep -vE "${accepted[@]}" "$work/changes" >&2; then
   echo "these changes break Go programs that use $version; fix: undo them, or give the upgrade step in CHANGELOG.md and list them in $0" >&2

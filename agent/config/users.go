@@ -9,9 +9,7 @@ import (
 	"roster/agent/mailserver/known"
 	"roster/agent/watch/users"
 	"roster/internal/users/usergroup"
-	"roster/proto/reasons"
 	filev1 "roster/proto/roster/file/v1"
-	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
 
@@ -30,14 +28,6 @@ func sharesUsers(d *filev1.DaemonConfig) bool {
 // KeepsUsers reports whether a daemon is the one that can be in a pool with `users`.
 func KeepsUsers(c Config, d *filev1.DaemonConfig) bool {
 	return sharesUsers(d) && c.Daemons[slices.IndexFunc(c.Daemons, sharesUsers)] == d
-}
-
-// MixesUsers returns a warning for a daemon whose users other nodes may open at the same time, or nil.
-func MixesUsers(d *filev1.DaemonConfig) *v1.Reason {
-	if !sharesUsers(d) || d.GetUserProxy() {
-		return nil
-	}
-	return reasons.New(reasons.UsersMixed, "store", d.GetStorage())
 }
 
 // namesNode reports whether a command has a program, and an argument with the node.

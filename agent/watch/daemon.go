@@ -112,8 +112,6 @@ type Inspection struct {
 	Daemon
 	// Handshakes are those of the probes.
 	Handshakes []probe.Handshake
-	// MixesUsers is a warning if other nodes may open the daemon's users at the same time, or nil.
-	MixesUsers *v1.Reason
 }
 
 // Advise adds a notice that does not change the exit code of `roster agent check`.

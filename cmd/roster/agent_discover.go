@@ -100,7 +100,6 @@ nothing.`,
 			return err
 		}
 		sh.printLine("%s was written.", path)
-		warnOfMixedUsers(sh, path)
 		return sh.printData(config)
 	}
 	return cmd

@@ -11,7 +11,6 @@ import (
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
-	"roster/proto/reasons"
 )
 
 // agentJoin has the flags of `agent join`.
@@ -87,7 +86,6 @@ func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
 		j.sh.printLine("%s was written.", path)
 	}
 	j.sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
-	warnOfMixedUsers(j.sh, j.path)
 	if !j.takeover.given() && len(made.files) > 0 {
 		agent.NoteRunningServer(ctx, j.path)
 	}
@@ -145,16 +143,6 @@ func (j *agentJoin) printStartStep() {
 			"First complete it with these flags:  rm %s && roster agent discover --write --config %[2]s FLAGS", j.flags.missing, j.path)
 	}
 	j.sh.printLine("Start its agent:  %s", next)
-}
-
-func warnOfMixedUsers(sh *shell, path string) {
-	config, _ := agent.LoadConfig(path) // the agent names its mistakes
-	for _, d := range config.Daemons {
-		if why := agent.MixesUsers(d); why != nil {
-			sh.printProse("Warning: %s", reasons.Text(why))
-			sh.printProse("If the pool has `users` already, send no clients here until `roster agent check` finds Dovecot ready for it.")
-		}
-	}
 }
 
 // joinAgent gets and stores the certificate of an agent. The use of

@@ -48,14 +48,16 @@ const (
 	// ofNode. Only placement checks them: a member still starts the services of its pool.
 	Frozen
 
-	// These are checked only for nodes on which a service or a check has failed.
+	// These are checked only where one of them can hold; see Node.failed.
 	FailsHere
 	FailedLately
 	// MayNotSend means that receivers would refuse the node's mail.
 	MayNotSend
 	// NoUserGuard means that a pool has `users`, and the node would open those of other nodes.
 	NoUserGuard
-	last = NoUserGuard
+	// SecondDovecot means that another node may have the same mailboxes open, and nothing keeps their users apart.
+	SecondDovecot
+	last = SecondDovecot
 )
 
 // BuiltinLabels are the labels that rules read even if the topology does not name them.
@@ -176,6 +178,10 @@ var conditions = [last + 1]condition{
 	NoUserGuard: {
 		reason:    reasons.NoUserGuard,
 		ofService: (*Rules).unguarded,
+	},
+	SecondDovecot: {
+		reason:    reasons.SecondDovecot,
+		ofService: func(r *Rules, a Ask, s *Service) bool { return r.mailboxes.Unguarded.Blocks(a.Node.Node, s.GetName()) },
 	},
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,

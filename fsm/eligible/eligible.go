@@ -63,12 +63,12 @@ func (r *Rules) Now(a Ask) Code {
 }
 
 // Failed returns FailsHere if one of the services fails on the node now, FailedLately if
-// it is in retry backoff there, MayNotSend, NoUserGuard, or Yes.
+// it is in retry backoff there, one of the later codes, or Yes.
 func (r *Rules) Failed(a Ask) Code {
 	if !a.Node.failed {
 		return Yes
 	}
-	return r.first(a, FailsHere, FailedLately, MayNotSend, NoUserGuard)
+	return r.first(a, FailsHere, FailedLately, MayNotSend, NoUserGuard, SecondDovecot)
 }
 
 // SendingBlocks returns the failed check for which a service must not start on a node, or nil. It

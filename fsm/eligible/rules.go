@@ -26,6 +26,8 @@ type Rules struct {
 	hasUsers    bool                   // a pool or a store has `users`
 	groupings   map[string]v1.Grouping
 
+	mailboxes MailboxRule
+
 	domains []string // those of smtp-outbound
 	policy  *v1.Policy
 	now     time.Time
@@ -101,6 +103,7 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 	}
 	r.hasAlwaysOn, r.domains, r.groupings = r.alwaysOn(nodes), health.SenderDomains(top), health.Groupings(nodes)
 	r.hasUsers = health.AsksForUsers(top) || len(r.groupings) > 0
+	r.mailboxes = MailboxRuleOf(top, nodes)
 	r.findMailboxes(nodes)
 	for _, p := range r.Pools {
 		p.lasting = r.applicable(Ask{Pool: p})
@@ -140,11 +143,12 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 	services := len(r.Services)
 	flags := make([]bool, 3*services*len(nodes))
 	out := make([]Node, len(nodes))
+	guardsMailboxes := r.hasUsers || r.mailboxes.Applies()
 	for i, msg := range nodes {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
 		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg)}
-		n.failed = len(msg.GetBackoffs()) > 0 || health.SenderRefused(msg, r.domains) != nil || r.hasUsers
+		n.failed = len(msg.GetBackoffs()) > 0 || health.SenderRefused(msg, r.domains) != nil || guardsMailboxes
 		if i > 0 && msg.GetClaims() == nodes[i-1].GetClaims() { // simulations share equal claims
 			n.Runs = out[i-1].Runs
 		} else {

@@ -12,6 +12,7 @@ var conditions = []func(*wave) rule[change]{
 	stateless(openSessions),
 	mayNotSend,
 	opensEveryUser,
+	risksMailboxes,
 	stateless(belowFloor),
 	noReplacement,
 	stateless(heldRepair),

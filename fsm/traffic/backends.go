@@ -18,7 +18,7 @@ func (r *Rule) Answer() *v1.Traffic {
 	nodes := make(map[health.Group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
-			if g := health.GroupOf(n, claim.GetName()); !node.Unplaced(n, g.Service) {
+			if g := health.GroupOf(n, claim.GetName()); !r.isLeftOut(n, g.Service) {
 				nodes[g] = append(nodes[g], n)
 			}
 		}
@@ -29,8 +29,8 @@ func (r *Rule) Answer() *v1.Traffic {
 			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.Store}
 			for _, n := range nodes[named.Group] {
 				b.Servers = append(b.Servers, r.server(n, service))
-				b.MixesUsers = b.GetMixesUsers() || health.MixesUsers(n, service)
 			}
+			b.MixesUsers = health.OpenersWithoutGroups(nodes[named.Group]).Mixes(named.Store) != nil
 			answer.Backends = append(answer.Backends, b)
 		}
 	}

@@ -35,17 +35,19 @@ type Rule struct {
 	// Peers has the health of the nodes. Deciders that have a Rule need not count it again.
 	Peers  health.Peers
 	shares map[health.Group]*shares
+	// further is the result of furtherDovecots.
+	further map[nodeOfStore]bool
 }
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	return &Rule{c, health.Count(c.Nodes), sharesOf(c)}
+	return &Rule{c, health.Count(c.Nodes), sharesOf(c), furtherDovecots(c)}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
-	if node.Unplaced(n, service) {
+	if r.isLeftOut(n, service) {
 		return false
 	}
 	if r.Peers.Refuses(n, service) && !r.keepsClients(n, service) {

@@ -137,13 +137,7 @@ func (t *table) asked() (by v1.Grouping) {
 // pools returns the pools that use the store's Dovecot. One without nodes counts if it could.
 func (t *table) pools() []*v1.Pool {
 	return slice.Filter(t.c.Topology.GetPools(), func(p *v1.Pool) bool {
-		nodes := slice.Filter(t.c.Nodes, func(n *v1.Node) bool {
-			return slice.Find(n.GetAssignments(), (*v1.Assignment).GetPool, p.GetName()) != nil
-		})
-		if len(nodes) == 0 {
-			nodes = slice.Filter(t.c.Nodes, eligible.Selects(p))
-		}
-		return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+		return slices.ContainsFunc(eligible.NodesOfPool(p, t.c.Nodes), func(n *v1.Node) bool {
 			return node.Users(n).GetStore() == t.GetStore() && health.HasUsersIn(n, p)
 		})
 	})

@@ -19,10 +19,8 @@ func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against [
 	if then.Topology, then.Nodes = top, after; top != c.Topology {
 		then.Revision, then.RolledBack = c.Revision+1, false
 	}
-	covered := map[string]bool{}
 	for _, store := range c.stores() {
-		t := then.table(store)
-		switch covered[store] = usergroup.On(t.wanted()); {
+		switch t := then.table(store); {
 		case len(t.pools()) == 0:
 		case t.wanted() != t.GetGrouping():
 			notices = append(notices, reasons.New(reasons.UsersRegroup, "store", store, "on", reasons.Flag(usergroup.On(t.wanted()))))
@@ -38,18 +36,18 @@ func (c Cluster) Preview(top *v1.Topology, after []*v1.Node) (notices, against [
 			}
 		}
 	}
-	mixed := slice.Filter(health.MixedUsers(c.Nodes), func(r *v1.Reason) bool { return !covered[r.GetArgs()["store"]] })
-	return append(notices, mixed...), reasons.Merged(against)
+	return notices, reasons.Merged(against)
 }
 
-// obstacles returns why a grouping cannot begin now.
+// obstacles returns why a grouping cannot begin now. The first one may wait for the activation of its nodes,
+// since they need a topology before that.
 func (t *table) obstacles(by v1.Grouping) (all []*v1.Reason) {
 	for _, h := range t.hosts {
 		switch fault := t.fault(h, by); {
 		case h.open.Empty():
 		case h.GetSilent():
 			all = append(all, reasons.New(reasons.UserHostSilent, "nodes", h.GetNode()))
-		case node.Observes(h.node):
+		case node.Observes(h.node) && t.on():
 			all = append(all, reasons.New(reasons.NodeObserves, "nodes", h.GetNode()))
 		case fault != nil:
 			all = append(all, fault)

@@ -266,7 +266,7 @@ func TestWhatKeepsUsersFromBeginning(t *testing.T) {
 		{byDomain, func(s *site) { s.report(1).Guard.SharesMailboxes = true }, nil},
 		{byName, func(s *site) { s.report(1).Address = "n0"; s.settle() }, []string{unguarded}},
 		{byName, func(s *site) { s.Nodes[1].Daemons = nil; s.Tables[0].Hosts[1].Open = nil }, []string{unguarded}},
-		{byName, func(s *site) { s.Nodes[1].Mode = v1.AgentMode_AGENT_MODE_OBSERVE }, []string{reasons.NodeObserves}},
+		{byName, func(s *site) { s.Nodes[1].Mode = v1.AgentMode_AGENT_MODE_OBSERVE }, nil}, // they begin after its activation
 		{byName, func(s *site) { s.Nodes = s.Nodes[:3]; s.settle() }, []string{reasons.UserHostSilent}},
 		{byName, func(s *site) { s.lose(1) }, []string{reasons.UserHostSilent}},
 	} {

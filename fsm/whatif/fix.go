@@ -58,6 +58,9 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 	broken := slices.Concat(g.atOnce, g.after)
 	slices.Sort(broken)
 	broken = slices.Compact(broken)
+	if fix := m.refusedMailboxes(g); fix != nil {
+		return []*v1.Reason{fix} // no further node would help
+	}
 	each := m.refusedSender(g)
 	if len(each) == 0 {
 		each = m.repairs(broken)
@@ -88,6 +91,21 @@ func (m *fixer) refusedSender(g *lossGroup) []*v1.Reason {
 		for _, key := range g.after {
 			if fault := eligible.SendingBlocks(n, m.s.c.Floors[m.s.keys[key]].GetService(), domains); fault != nil && !slices.Contains(g.nodes, i) {
 				return []*v1.Reason{reasons.Quote(fault.GetFix())}
+			}
+		}
+	}
+	return nil
+}
+
+// refusedMailboxes returns the fix for the first node that may not replace a lost service, because it
+// would put mailboxes at risk. Without such a node, it returns nil.
+func (m *fixer) refusedMailboxes(g *lossGroup) *v1.Reason {
+	rule := eligible.MailboxRuleOf(m.s.c.Topology, m.s.nodes)
+	for i, n := range m.s.nodes {
+		for _, key := range g.after {
+			if why := rule.Refusal(n, m.s.c.Floors[m.s.keys[key]].GetService()); why != nil && !slices.Contains(g.nodes, i) {
+				_, fix := reasons.CutFix(why)
+				return fix
 			}
 		}
 	}

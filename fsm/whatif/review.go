@@ -38,6 +38,9 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 	if err != nil {
 		return nil, err
 	}
+	if err := c.checkMailboxes(effective, target); err != nil {
+		return nil, err
+	}
 	ofUsers, err := c.checkUsers(effective, target)
 	if err != nil {
 		return nil, err
@@ -51,7 +54,7 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 
 // Contradicts reports whether the error of a plan is a fault of the topology, and not one of Roster.
 func Contradicts(err error) bool {
-	return errors.Is(err, placement.ErrImpossible) || errors.Is(err, ErrDNS) || errors.Is(err, ErrUsers)
+	return errors.Is(err, placement.ErrImpossible) || errors.Is(err, ErrDNS) || errors.Is(err, ErrUsers) || errors.Is(err, ErrMailboxes)
 }
 
 func restartsServices(n *v1.Node) bool {

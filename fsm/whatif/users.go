@@ -32,7 +32,7 @@ func (c *Cluster) Users() Users {
 // checkUsers is like checkDNS, for the users of Dovecot.
 func (c *Cluster) checkUsers(effective *v1.Topology, target *placement.Target) ([]*v1.Reason, error) {
 	if len(c.UserTables) == 0 && !health.AsksForUsers(effective) {
-		return health.MixedUsers(c.Nodes), nil
+		return nil, nil
 	}
 	after := assigned(c.Nodes, target.Wanted(effective), target.StandInServices())
 	notices, against := c.Users().Preview(effective, after)

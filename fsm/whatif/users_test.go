@@ -21,14 +21,14 @@ func mailboxPool(t *testing.T, keys string) *v1.Topology {
 	return parsed
 }
 
-// dovecots returns a cluster in which a and b serve, and c and d are spares. report may be nil.
+// dovecots returns a cluster behind a director, in which a and b serve, and c and d are spares. report may be nil.
 func dovecots(t *testing.T, report func(node string) *v1.UserReport) *whatif.Cluster {
 	nodes, err := topology.ParseNodes("nodes.yaml", []byte("[{id: a}, {id: b}, {id: c}, {id: d}]"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
-		if n.Claims.Services = []*v1.ServiceClaim{{Name: "imap", Daemon: "dovecot", Storage: "nfs"}}; report != nil {
+		if n.Claims.Services = []*v1.ServiceClaim{{Name: "imap", Daemon: "dovecot", Storage: "nfs", UserProxy: true}}; report != nil {
 			n.Instance, n.Daemons = n.GetId(), []*v1.DaemonReport{{Name: "dovecot", Users: report(n.GetId())}}
 		}
 	}

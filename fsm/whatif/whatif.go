@@ -98,7 +98,7 @@ func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, erro
 
 // Plan returns what applying a topology would do now. If top is nil, it returns
 // what is still to be done under the topology in force. The error wraps
-// placement.ErrImpossible, ErrDNS or ErrUsers.
+// placement.ErrImpossible, ErrDNS, ErrMailboxes or ErrUsers.
 func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	effective := c.Topology
 	if top != nil {

@@ -64,6 +64,7 @@ balancer: {listen: "%[2]s:7403", allow: [` + netns.Hub + `]}
 daemons:
   - preset: dovecot
     storage: nfs-1
+    user_proxy: true
     services: [{name: imap, endpoints: [{host: %[2]s, port: 143}]}]
   - preset: postfix
     services: [{name: smtp-inbound, endpoints: [{host: %[2]s, port: 25}]}]

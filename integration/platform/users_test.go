@@ -121,8 +121,6 @@ func (p *fixture) staysFullInAMove(w *watcher, owner *platform.Host, want string
 func (p *fixture) turnUsersOn() {
 	const pool = "name: platform\npools:\n- name: mail\n  all: true\n  services: [smtp-outbound, smtp-inbound, submission, imap, pop3, managesieve]\n"
 	p.AdoptWith("")
-	p.Order(platform.Bound, "topology", "apply", "--yes", "-f", p.File("off.yaml", pool))
-	p.Order(platform.Bound, append([]string{"node", "activate"}, p.Names()...)...)
 	var nodes []string
 	for _, h := range p.Hosts {
 		nodes = append(nodes, h.Net.Address)
@@ -150,6 +148,8 @@ func (p *fixture) turnUsersOn() {
 			h.Sh(strings.ReplaceAll(block.Text, "/usr/bin/roster", "/run/program"))
 		}
 	}
-	p.Order(platform.Bound, "topology", "apply", "--yes", "--wait", "-f", on)
+	p.Order(platform.Bound, "topology", "apply", "--yes", "-f", on)
+	p.Order(platform.Bound, append([]string{"node", "activate"}, p.Names()...)...)
+	p.Settled(platform.Bound, "platform")
 	cluster.Until(p.T, platform.Bound, "status is OK", p.StatusOK)
 }

@@ -63,6 +63,7 @@ func TestAClusterBehindADirectorTurnsItOnAndOffWithoutTwoWriters(t *testing.T) {
 		h.addTo(localConf, "shutdown_clients = no")
 		h.sh("doveadm reload")
 	}
+	s.claimProxy()
 	s.apply("")
 	director := s.boot(root, "director")
 	director.write("/etc/dovecot/dovecot.conf", directorConfig)

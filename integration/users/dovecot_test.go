@@ -96,11 +96,18 @@ func (h *host) guard() {
 // turnOn takes nodes with active agents to one node for each user, behind HAProxy.
 func (s *fixture) turnOn() {
 	s.t.Helper()
-	s.apply("")
 	for _, h := range s.nodes {
 		h.guard()
 	}
 	s.apply("by-name")
 	s.awaitOwners(s.nodes...)
 	s.balance()
+}
+
+// claimProxy tells the agents that a proxy keeps each user on one node. Otherwise a pool needs `users`.
+func (s *fixture) claimProxy() {
+	s.t.Helper()
+	for _, h := range s.nodes {
+		h.sh(`sed -i -E 's/^( *)storage: .*/&\n\1user_proxy: true/' /etc/roster/agent.yaml; systemctl reload roster-agent`)
+	}
 }

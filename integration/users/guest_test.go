@@ -114,7 +114,8 @@ func (g *guest) atBoot(script string) {
 	g.sh(script)
 }
 
-// guestConfig has no gate, since the guests' kernel lacks the family inet of nftables.
+// guestConfig has no gate, since the guests' kernel lacks the family inet of nftables. With `user_proxy`,
+// a test may leave `users` out.
 const guestConfig = `node: NAME
 dir: /var/lib/roster/agent
 balancer: {listen: ":7410", allow: [` + netns.Hub + `]}
@@ -122,6 +123,7 @@ fence: [/usr/local/bin/fence, "{node}"]
 daemons:
   - preset: dovecot
     storage: nfs-1
+    user_proxy: true
     change_mode: restart
     services:
       - {name: imap, endpoints: [{host: ADDRESS, port: 143}]}

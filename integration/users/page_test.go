@@ -69,16 +69,15 @@ func followPage(s *fixture, root string) {
 		r.followTo("agent enable")
 		for _, h := range s.nodes {
 			r.awaitServices(h)
-		}
-		r.followTo("node activate")
-		for _, h := range s.nodes {
 			h.until("test -e " + included)
 		}
 	})
 	s.outage("step 3", func() { r.followTo("doveadm reload") }) // Dovecot's reload can cut a delivery
 	s.phase("step 4", func() {
-		r.followTo("users: by-name")
-		s.nodes[0].until("roster topology plan -f mail.yaml") // a reader is slower than the agents' reports
+		// A reader is slower than the agents' reports.
+		s.nodes[0].until(`test $(roster node list -o json | grep -c '"proven": *true') = 3 && roster topology import | grep 'users: by-name'`)
+		r.followTo("node activate")
+		s.awaitOwners(s.nodes...)
 		r.followTo("explain user")
 	})
 	s.planned("clients use all nodes", func() {
@@ -105,6 +104,8 @@ func followPage(s *fixture, root string) {
 	s.planned("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
 	s.phase("turning it off", func() {
 		user := s.usersOn(s.nodes[1])[0]
+		r.followTo("user_proxy: true")
+		s.nodes[0].until(`test $(roster node list -o json | grep -c '"user_proxy": *true') -ge 12`)
 		r.followTo("users: off")
 		s.nodes[0].until("doveadm user " + user) // it fails for the user of another node
 		s.everyUserWorks(s.nodes[0])

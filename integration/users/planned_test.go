@@ -144,6 +144,7 @@ func TestWithoutTheKeyTheWatcherSeesUsersOnTwoHosts(t *testing.T) {
 	require.Slow(t)
 	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		s.addNodes(root, 2)
+		s.claimProxy()
 		s.apply("")
 		s.balance()
 		s.start(netns.Hub)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"syscall"
+	"slices"
 	"time"
 
 	"roster/agent/health/check"
@@ -116,8 +117,15 @@ func (d *mailDaemon) fit() bool {
 	hostWorks := d.h.joined && !d.h.down && !d.stalls() && !d.lacksStore()
 	hasProcess := d.running && !d.mute
 	canStart := !d.suffers(exits) && !d.suffers(mute)
-	wouldHarm := d.isDovecot() && d.h.has(unguarded) || d.wants != judge.Serving && d.mayNotSend()
+	wouldHarm := d.isDovecot() && d.h.has(unguarded) || d.wants != judge.Serving && (d.mayNotSend() || d.risksMailboxes())
 	return hostWorks && (hasProcess || canStart) && !wouldHarm
+}
+
+// risksMailboxes reports whether a start would put a Dovecot without `users` beside another one. A host that
+// is off counts, since it opens every mailbox after its boot.
+func (d *mailDaemon) risksMailboxes() bool {
+	servesElsewhere := func(h *host) bool { return h != d.h && h.daemon(d.service).wants == judge.Serving }
+	return d.service == "imap" && d.h.w.story.Cluster.Mailboxes != "" && slices.ContainsFunc(d.h.w.hosts, servesElsewhere)
 }
 
 // state returns what a new client finds.

@@ -222,12 +222,12 @@ func (h *host) config(life context.Context) agent.Config {
 		if d.isCombined() {
 			continue
 		}
-		cfg.Drivers[d.service], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
+		cfg.Drivers[d.name()], cfg.Daemons = driver{d}, append(cfg.Daemons, d.config())
 		if d.isDovecot() {
 			cfg.Drivers[d.service] = dovecot{driver{d}}
 		}
 		if d.store() != "" {
-			d.addChecks(&cfg, d.service)
+			d.addChecks(&cfg, d.name())
 		} else if w.story.Has(story.MoveQueue) || w.story.Has(story.DeferMail) { // a listing in each round makes a story slower
 			cfg.Drivers[d.service] = postfix{driver{d}, life}
 		}
@@ -256,12 +256,20 @@ func (d *mailDaemon) checkIdle(context.Context) error {
 	return nil
 }
 
+// name returns the name of the daemon in the agent's config. Members know a Dovecot by that.
+func (d *mailDaemon) name() string {
+	if d.service == "imap" && d.h.w.story.Cluster.Mailboxes == "dovecot" {
+		return "dovecot"
+	}
+	return d.service
+}
+
 func (d *mailDaemon) config() *filev1.DaemonConfig {
 	endpoint := &filev1.EndpointConfig{Host: d.ip(), Port: uint32(d.port)}
 	if d.h.claim == "proxy" {
 		endpoint.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V1
 	}
-	c := &filev1.DaemonConfig{Name: d.service, Storage: d.store(), Services: []*filev1.ServiceConfig{{Name: d.service, Endpoints: []*filev1.EndpointConfig{endpoint}}}}
+	c := &filev1.DaemonConfig{Name: d.name(), Storage: d.store(), Services: []*filev1.ServiceConfig{{Name: d.service, Endpoints: []*filev1.EndpointConfig{endpoint}}}}
 	if story.IsTask(d.service) {
 		c.Driver, c.Services[0].Endpoints = agent.DriverBuiltin, nil
 	}

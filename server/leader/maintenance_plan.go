@@ -159,7 +159,7 @@ func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 // obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop or
 // the topology accepts.
 func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
-	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology)); why != nil {
+	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology, v.cluster.Nodes)); why != nil {
 		return []*v1.Reason{why}, nil
 	}
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: v.hostsStay(), AllowStop: allowStop}) // n is registered

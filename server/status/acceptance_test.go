@@ -35,7 +35,7 @@ func TestStatusSaysOnceWhatClientsAndReceiversWouldRefuse(t *testing.T) {
 		"HELO":         {daemon: fails(v1.SenderCheck_SENDER_CHECK_HELO), code: reasons.SenderFault, count: 2},
 		"older agents": {daemon: &v1.DaemonReport{}, code: reasons.SenderUnknown, count: 1},
 		"queue":        {daemon: &v1.DaemonReport{Queue: &v1.QueueSummary{Grows: true, Deferred: 90}}, code: reasons.QueueGrows, count: 2},
-		"Dovecot":      {daemon: &v1.DaemonReport{Software: "dovecot"}, code: reasons.UsersMixed, count: 1},
+		"Dovecot":      {daemon: &v1.DaemonReport{Software: "dovecot"}, code: reasons.UsersMixed, count: 1, degrades: true},
 		"with a proxy": {daemon: &v1.DaemonReport{Software: "dovecot"}, code: reasons.UsersMixed, proxy: true},
 	} {
 		log := fixture.New(t)

@@ -54,6 +54,7 @@ func newSite(t *testing.T, daemon, topology string) *site {
 		id, claims := fmt.Sprint("mail-", i+1), fixture.Claims("imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound")
 		for _, c := range claims.GetServices() {
 			c.Daemon, c.Storage = daemon, "main"
+			c.UserProxy = daemon == "dovecot" // two nodes start before the pool has `users`
 		}
 		s.RegisterAs(id, fixture.Instance(id), claims)
 	}

@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 
+	"roster/fsm/eligible"
 	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -121,7 +122,19 @@ func (t *sources) mayOpenOthers(id string) bool {
 	})
 }
 
-// mixedUsers warns of Dovecots that share a store without groups. A proxy of the operator may make that safe.
+// mixedUsers returns the stores on which several Dovecots can open one mailbox.
 func (t *sources) mixedUsers() []*problem {
-	return some(health.MixedUsers(t.f.nodes), func(r *v1.Reason) *problem { return newProblem(problems.Warning, r) })
+	var mixed []*v1.Reason
+	openers := health.OpenersWithoutGroups(t.f.nodes)
+	for _, store := range openers.Stores() {
+		why := openers.Mixes(store)
+		if why == nil {
+			continue
+		}
+		if usergroup.On(eligible.AskedGroupings(t.f.traffic.Topology, t.f.nodes)[store]) {
+			why.Args["asked"] = reasons.Flag(true)
+		}
+		mixed = append(mixed, why)
+	}
+	return some(mixed, fault)
 }

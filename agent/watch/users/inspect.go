@@ -37,9 +37,6 @@ func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
 	if fault := usergroup.Fault(c.GetUserGuard(), by).String(); fault != "" {
 		c.Faults = append(c.Faults, fault)
 	}
-	if in.MixesUsers != nil && !usergroup.On(by) {
-		watch.AddReason(c, false, in.MixesUsers)
-	}
 }
 
 // inspectPeerPorts warns if Roster's rules do not protect the peer ports.

@@ -50,9 +50,11 @@ func (o Options) From(name string, status *v1.Status, nodes []*v1.Node) ([]byte,
 	ready := map[string]int{}
 	for _, pool := range slices.Sorted(maps.Keys(sets)) {
 		s := sets[pool]
-		t.Pools = append(t.Pools, &v1.Pool{
+		p := &v1.Pool{
 			Name: shortName(s.services, t.GetPools()), Services: s.services, Nodes: CompressIDs(s.nodes), Size: &v1.Pool_Count{Count: uint32(len(s.nodes))},
-		})
+		}
+		p.Users = groupingOf(p, s.nodes, nodes)
+		t.Pools = append(t.Pools, p)
 		for _, service := range s.services {
 			ready[service] += len(s.nodes)
 		}

@@ -12,6 +12,7 @@ import (
 	"roster/internal/mail/background"
 	"roster/internal/mail/service"
 	"roster/internal/node"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -70,7 +71,7 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 func (o Options) entry(name string, nodes []*v1.Node) *v1.Service {
 	traits := service.Of(name)
 	idles := traits.Long && !traits.Confirms
-	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return node.HasUsers(n, name) && n.GetUserGroups() > 0 })
+	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return node.HasUsers(n, name) && usergroup.On(grouping(n)) })
 	switch {
 	case o.RebalanceSessions && idles && !traits.Web && !keepsUsers: // web services usually share their port
 		return &v1.Service{Name: name, DrainIdle: durationpb.New(cmp.Or(o.DrainIdle, usualIdle)), RebalanceSessions: true}

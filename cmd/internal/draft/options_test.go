@@ -41,7 +41,7 @@ func TestEachSharedStoreGetsPoolsForItsTasks(t *testing.T) {
 func TestRebalanceSessionsGoesOnlyToServicesThatCanHaveIt(t *testing.T) {
 	keepsUsers := observing("a-1", "imap")
 	keepsUsers.Claims.Services[0].Daemon, keepsUsers.UserGroups = "dovecot", 256
-	keepsUsers.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{}}}
+	keepsUsers.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{Grouping: v1.Grouping_GROUPING_BY_NAME}}}
 	for _, c := range []struct {
 		idle time.Duration
 		node *v1.Node

@@ -12,10 +12,13 @@ import (
 )
 
 // WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
-func WouldNotReturn(n *v1.Node, t *v1.Topology) *v1.Reason {
+func WouldNotReturn(n *v1.Node, t *v1.Topology, nodes []*v1.Node) *v1.Reason {
 	why := Only(health.CertificateProblems(n), reasons.MailCertificateFile)
 	if fault := health.SendsAlthoughRefused(n, health.SenderDomains(t)); fault != nil {
 		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
+	}
+	if refusal := eligible.RefusalAfterDrain(t, nodes, n); refusal != nil {
+		why = append(why, refusal)
 	}
 	if len(why) == 0 || len(n.GetAssignments()) == 0 {
 		return nil

@@ -123,7 +123,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	if health.GoesOnSending(n) {
 		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
-	if why := WouldNotReturn(n, s.Cluster.Topology); why != nil {
+	if why := WouldNotReturn(n, s.Cluster.Topology, s.Cluster.Nodes); why != nil {
 		a.Warnings = append(a.Warnings, why)
 	}
 	if maintenance.MayRunOn(s.Maintenance, n) {

@@ -32,6 +32,7 @@ func (s Story) Format() []byte {
 		"seed": number(c.Seed), "schema": number(c.Schema), "round-trip": number(c.RoundTrip), "writes": yes(c.Writes), "patient": yes(c.Patient),
 		"local": yes(c.Local), "users": c.Users, "latency": duration(c.Latency), "combined": yes(c.Combined), "idle-check": yes(c.IdleCheck),
 		"outside": yes(c.Outside), "watchdog": c.Watchdog, "load": number(c.Load), "sessions": number(c.Sessions), "via": c.Via, "busy": number(c.Busy),
+		"mailboxes": c.Mailboxes,
 	}))
 	for _, h := range s.Hosts {
 		fmt.Fprintln(&text, join("host", []string{h.ID}, Options{
@@ -135,12 +136,12 @@ func (s *Story) parseLine(line string) error {
 			Services: words[1:], Seed: o.Number("seed"), Schema: uint32(o.Number("schema")), RoundTrip: uint32(o.Number("round-trip")),
 			Writes: o["writes"] != "", Patient: o["patient"] != "", Local: o["local"] != "", Users: o["users"],
 			Latency: o.Duration("latency"), Combined: o["combined"] != "", IdleCheck: o["idle-check"] != "", Outside: o["outside"] != "",
-			Watchdog: o["watchdog"], Load: uint32(o.Number("load")),
+			Watchdog: o["watchdog"], Mailboxes: o["mailboxes"], Load: uint32(o.Number("load")),
 			Sessions: uint32(o.Number("sessions")), Via: o["via"], Busy: uint32(o.Number("busy")),
 		}
 		keys := []string{
 			"seed", "schema", "round-trip", "writes", "patient", "local", "users", "latency", "combined", "idle-check", "outside", "watchdog", "load",
-			"sessions", "via", "busy",
+			"sessions", "via", "busy", "mailboxes",
 		}
 		return errors.Join(checkServices(words[1:]), s.check(o, keys...))
 	case words[0] == "host" && slices.ContainsFunc(s.Hosts, func(h Host) bool { return h.ID == words[1] }):

@@ -1,0 +1,109 @@
+package platform
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"roster/integration/rig/cluster"
+	"roster/integration/rig/platform"
+	"roster/integration/rig/require"
+	"roster/proto/reasons"
+)
+
+// awaitRisk waits until status is not OK for a cause that puts mail at risk. Such a finding pages.
+func (p *fixture) awaitRisk(code string) {
+	p.T.Helper()
+	cluster.Until(p.T, platform.Bound, "status has "+code, func() error {
+		var status struct {
+			State    string
+			Findings []struct {
+				Cause   cluster.Reason
+				Effects cluster.Reasons
+			}
+		}
+		p.Must(p.JSON(&status, "status"))
+		for _, f := range status.Findings {
+			if status.State != "ok" && f.Cause.Is(code) && f.Effects.Include(reasons.EffectMailAtRisk) {
+				return nil
+			}
+		}
+		return fmt.Errorf("%+v", status)
+	})
+}
+
+// awaitClients waits until so many nodes get clients of a service, and returns them.
+func (p *fixture) awaitClients(service string, count int) (nodes []string) {
+	p.T.Helper()
+	cluster.Until(p.T, platform.Bound, fmt.Sprint(count, " nodes get clients of ", service), func() error {
+		closed := p.Closed()
+		nodes = slices.DeleteFunc(p.Names(), func(node string) bool { return slices.Contains(closed[node], service) })
+		return unless(len(nodes) == count, fmt.Sprint(nodes, " do"))
+	})
+	return nodes
+}
+
+// editAgents changes the config of each agent with a script for sed.
+func (p *fixture) editAgents(script string) {
+	p.T.Helper()
+	for _, h := range p.Hosts {
+		h.Sh(`sed -i -E '` + script + `' /etc/roster/agent.yaml; kill -HUP $(cat /run/agent.pid)`)
+	}
+}
+
+func (p *fixture) pool(keys string) string {
+	return p.File("pool.yaml", "name: platform\npools: [{name: mail, services: [imap], "+keys+"}]\n")
+}
+
+func TestWithoutUsersAStoreGetsNoSecondDovecot(t *testing.T) {
+	require.Long(t)
+	t.Parallel()
+	p := boot(t, platform.Options{})
+	if p == nil {
+		return
+	}
+	p.AdoptWith("")
+	p.awaitRisk(reasons.UsersMixed)
+	p.Until(platform.Bound, "both Dovecots are ready", func(s *cluster.Status) error { return unless(s.Ready()["imap"] == 2, "not yet") })
+	p.awaitClients("imap", 1)
+	for _, command := range [][]string{{"topology", "import"}, {"topology", "apply", "--yes", "--allow-stop", "-f", p.pool("all: true")}} {
+		if result := p.CLI(command...); result.Code == 0 || allHave("user_proxy", result.Stderr) != nil {
+			t.Fatalf("both Dovecots may serve: %s", result)
+		}
+	}
+
+	p.Order(platform.Bound, "topology", "apply", "--yes", "--allow-stop", "-f", p.pool("count: 1"))
+	p.Order(platform.Bound, append([]string{"node", "activate", "--allow-stop"}, p.Names()...)...)
+	p.Settled(platform.Bound, "platform")
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+	only := slices.Index(p.Names(), p.awaitClients("imap", 1)[0])
+	p.Hosts[only].Agent.Stop()
+	p.Until(platform.Bound, "the node is down", func(s *cluster.Status) error { return unless(s.Nodes[only].State == "down", "not yet") })
+	time.Sleep(3 * time.Second) // a stand-in would start at once
+	status, err := p.Status()
+	p.Must(err)
+	if services := status.Nodes[1-only].Services; len(services) > 0 {
+		t.Errorf("the spare has %v, beside a Dovecot that still runs", services)
+	}
+	t.Log(p.CLI("status"), p.CLI("survive"))
+}
+
+// Without the key, the cluster is in a state that the last release has allowed.
+func TestDovecotsThatServeWithoutUsersKeepTheirClientsAndPage(t *testing.T) {
+	require.Long(t)
+	t.Parallel()
+	p := start(t, platform.Options{})
+	if p == nil {
+		return
+	}
+	p.editAgents("s/user_proxy: true/user_proxy: false/")
+	p.awaitRisk(reasons.UsersMixed)
+	p.awaitClients("imap", 2)
+	p.Must(p.Client().Work())
+	if result := p.CLI("maintenance", "run", "--yes", "--nodes", "mail-1"); result.Code == 0 || allHave("user_proxy", result.String()) != nil {
+		t.Errorf("a maintenance takes a node that would not return: %s", result)
+	}
+	p.editAgents("s/user_proxy: false/user_proxy: true/")
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+}
