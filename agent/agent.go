@@ -101,7 +101,7 @@ func New(cfg Config) (*Agent, error) {
 		started:         make(chan struct{}), meters: measure.Meters{},
 	}
 	if err := cfg.Tolerated(); err != nil {
-		a.log.Warn("correct the config: members refuse these values unless they have stored them already", "error", err)
+		a.log.Warn("correct the config: it is accepted only because this agent has run before", "error", err)
 	}
 	modes, err := config.ChangeModes(cfg)
 	if err != nil {

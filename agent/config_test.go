@@ -57,7 +57,7 @@ func TestADovecotThatEndsSessionsIsNotReloaded(t *testing.T) {
 func TestOnlyAnInspectionThatPassesEndsTheWaitAfterARefusedLogin(t *testing.T) {
 	for command, waits := range map[string]bool{"true": false, "false": true} {
 		dir := t.TempDir()
-		src := fmt.Sprintf(`{node: n, dir: %s, members: ["127.0.0.1:7401"], daemons: [{name: mail, driver: exec, change_mode: restart,
+		src := fmt.Sprintf(`{node: n, dir: %s, members: ["127.0.0.1:7401"], daemons: [{name: mail, driver: exec, storage: local, change_mode: restart,
   exec: {start: ["true"], stop: ["true"], status: ["true"]}, check: {command: [%q]}, services: [{name: imap}]}]}`, dir, command)
 		cfg, err := load(t, src)
 		if err != nil {

@@ -102,6 +102,7 @@ daemons:
       - name: imap
         endpoints: [{host: 127.0.0.1, port: 143}]
     process: {argv: [/usr/sbin/dovecot, -F]}
+    storage: local
 `
 
 func TestEachConfigErrorHasAPositionAndAFix(t *testing.T) {

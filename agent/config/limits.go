@@ -54,6 +54,9 @@ func (c Config) limitFindings() strictyaml.Findings {
 	for i, d := range c.Daemons {
 		at := root.To("daemons").Item(i)
 		f.named(at.To("storage"), naming.Storage, d.GetStorage())
+		if d.GetStorage() == "" && c.needsStorage(d) {
+			f.lacksStorage(d, at)
+		}
 		services += len(d.GetServices())
 		for j, s := range d.GetServices() {
 			at := at.To("services").Item(j).To("endpoints")

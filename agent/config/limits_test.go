@@ -19,13 +19,14 @@ func TestAConfigFollowsTheRulesOfMembersUnlessTheAgentRanBefore(t *testing.T) {
 		return fmt.Sprintf("daemons: [{driver: builtin, storage: %q, services: [{name: imap, endpoints: [{host: %s, port: 143}]}]}]", storage, host)
 	}
 	for name, line := range map[string]string{
-		"a region with a slash": "region: eu/west",
-		"a long zone":           "zone: " + strings.Repeat("z", 64),
-		"a long label":          "labels: {rack: " + strings.Repeat("ä", 65) + "}",
-		"too many labels":       "labels: {" + strings.Join(labels, ", ") + "}",
-		"a large capacity":      "capacity: 1000001",
-		"a store with a space":  daemon("local ", "127.0.0.1"),
-		"a long host":           daemon("local", strings.Repeat("h", 254)),
+		"a region with a slash":     "region: eu/west",
+		"a long zone":               "zone: " + strings.Repeat("z", 64),
+		"a long label":              "labels: {rack: " + strings.Repeat("ä", 65) + "}",
+		"too many labels":           "labels: {" + strings.Join(labels, ", ") + "}",
+		"a large capacity":          "capacity: 1000001",
+		"a store with a space":      daemon("local ", "127.0.0.1"),
+		"mailboxes without a store": "daemons: [{driver: external, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: 143}]}]}]",
+		"a long host":               daemon("local", strings.Repeat("h", 254)),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

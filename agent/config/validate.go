@@ -161,9 +161,21 @@ func (c *checker) preset(d *filev1.DaemonConfig, at strictyaml.Path) {
 	case !slices.Contains(names, d.GetPreset()):
 		c.add(at.To("preset"), orNearest(d.GetPreset(), names, "use one of "+strings.Join(names, ", ")+", or leave it out"), "there is no preset %q", d.GetPreset())
 	case d.GetStorage() == "" && keepsMailboxes(d):
-		c.add(at.To("storage"), "say `storage: local` where mailboxes are on this host alone, else give the store that other nodes reach too a name, as `storage: nfs-1`",
-			"daemon %s does not say where its mailboxes are", NameOf(d))
+		c.lacksStorage(d, at)
 	}
+}
+
+// lacksStorage adds the mistake of a daemon that has mailboxes, and no `storage`.
+func (c *checker) lacksStorage(d *filev1.DaemonConfig, at strictyaml.Path) {
+	c.add(at.To("storage"), "say `storage: local` where mailboxes are on this host alone, else give the store that other nodes reach too a name, as `storage: nfs-1`",
+		"daemon %s does not say where its mailboxes are", NameOf(d))
+}
+
+// needsStorage reports whether one of the agent's drivers runs a daemon with real mailboxes.
+func (c Config) needsStorage(d *filev1.DaemonConfig) bool {
+	_, isKnown := driverKinds[d.GetDriver()]
+	isReal := isKnown && d.GetDriver() != DriverBuiltin && c.Drivers[NameOf(d)] == nil
+	return isReal && slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool { return traits.Of(s.GetName()).HasMailboxes() })
 }
 
 // driver checks the driver of a daemon and the driver's section.

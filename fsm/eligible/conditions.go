@@ -57,7 +57,9 @@ const (
 	NoUserGuard
 	// SecondDovecot means that another node may have the same mailboxes open, and nothing keeps their users apart.
 	SecondDovecot
-	last = SecondDovecot
+	// StorageMissing means that the node does not say where its mailboxes are, and other nodes have some too.
+	StorageMissing
+	last = StorageMissing
 )
 
 // BuiltinLabels are the labels that rules read even if the topology does not name them.
@@ -182,6 +184,10 @@ var conditions = [last + 1]condition{
 	SecondDovecot: {
 		reason:    reasons.SecondDovecot,
 		ofService: func(r *Rules, a Ask, s *Service) bool { return r.mailboxes.Unguarded.Blocks(a.Node.Node, s.GetName()) },
+	},
+	StorageMissing: {
+		reason:    reasons.StorageMissing,
+		ofService: func(r *Rules, a Ask, s *Service) bool { return r.mailboxes.mayLackMailboxes(a.Node.Node, s.GetName()) },
 	},
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,

@@ -145,6 +145,9 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 		if start := health.ExpectedStart(n, claim.GetName()); start != health.QuickStart {
 			fmt.Fprint(b, "\x03", claim.GetName(), start)
 		}
+		if health.LacksStorage(n, claim.GetName()) {
+			fmt.Fprint(b, "\x05", claim.GetName())
+		}
 		if store := health.OpenedStore(n, claim.GetName()); store != "" {
 			fmt.Fprint(b, "\x04", claim.GetName(), health.HasUserProxy(n, store))
 		}

@@ -3,6 +3,7 @@ package whatif
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"roster/fsm/eligible"
 	"roster/fsm/placement"
@@ -31,8 +32,23 @@ func (c *Cluster) checkMailboxes(effective *v1.Topology, target *placement.Targe
 	if len(openers) > 0 {
 		faults = c.newlyMixed(openers, eligible.AskedGroupings(effective, assigned(c.Nodes, slots, standIns)))
 	}
+	if guessed := health.GuessedStores(c.Nodes, serves); guessed != nil && c.addsNode(strings.Split(guessed.GetArgs()["services"], ","), wants) {
+		faults = append(faults, guessed)
+	}
 	_, err := c.refuseNew(effective, ErrMailboxes, faults, nil)
 	return err
+}
+
+// addsNode reports whether one of some services is wanted on a node without `storage` that does not serve it yet.
+func (c *Cluster) addsNode(services []string, wants func(*v1.Node, string) bool) bool {
+	for _, n := range c.Nodes {
+		for _, service := range services {
+			if wants(n, service) && health.LacksStorage(n, service) && !eligible.ServesUnder(c.Topology, n, node.Assignment(n, service)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // newlyMixed returns the stores of Dovecot that would lose their groups of users beside several openers,

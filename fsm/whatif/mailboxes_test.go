@@ -144,3 +144,20 @@ func TestOnlyTheDovecotsThatATopologyAllowsGetClients(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesWithoutStorageKeepTheirServiceAndGetNoFurtherNode(t *testing.T) {
+	c := dovecots(t, nil)
+	for _, n := range c.Nodes {
+		n.Claims.Services[0] = &v1.ServiceClaim{Name: "imap", Driver: "external"}
+	}
+	if plan, err := c.Plan(mailboxPool(t, "all: true")); err != nil || len(plan.GetSlots()) != 2 {
+		t.Errorf("got %v, %v", plan, err)
+	}
+	if starts := startsAfterLoss(t, c, "a"); len(starts) > 0 {
+		t.Errorf("%v stand in", starts)
+	}
+	c.Topology = nil
+	if _, err := c.Plan(mailboxPool(t, "count: 2")); !errors.Is(err, whatif.ErrMailboxes) {
+		t.Errorf("the first topology: %v", err)
+	}
+}

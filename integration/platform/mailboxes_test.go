@@ -89,6 +89,29 @@ func TestWithoutUsersAStoreGetsNoSecondDovecot(t *testing.T) {
 	t.Log(p.CLI("status"), p.CLI("survive"))
 }
 
+// An agent that has run before accepts such an entry, as one from the last release.
+func TestDaemonsWithoutStorageKeepTheirClientsAndPage(t *testing.T) {
+	require.Long(t)
+	t.Parallel()
+	p := boot(t, platform.Options{})
+	if p == nil {
+		return
+	}
+	p.AdoptWith(`sed -i '/^daemons:/,$d' /etc/roster/agent.yaml
+		echo "daemons: [{driver: external, storage: nfs-1, services: [{name: imap, endpoints: [{host: $ADDRESS, port: 993, tls: implicit}]}]}]" >>/etc/roster/agent.yaml`)
+	p.awaitClients("imap", 2)
+	p.Order(platform.Bound, "topology", "apply", "--yes", "-f", p.pool("all: true"))
+	p.Order(platform.Bound, append([]string{"node", "activate"}, p.Names()...)...)
+	p.editAgents("s/storage: nfs-1, //")
+	p.awaitRisk(reasons.StorageMissing)
+	p.awaitClients("imap", 2)
+	if out, err := p.Hosts[0].Try(`"$ROSTER" agent check`); err == nil || allHave("storage: local", fmt.Sprint(out, err)) != nil {
+		t.Errorf("agent check: %s, %v", out, err)
+	}
+	p.editAgents("s/driver: external,/& storage: nfs-1,/")
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+}
+
 // Without the key, the cluster is in a state that the last release has allowed.
 func TestDovecotsThatServeWithoutUsersKeepTheirClientsAndPage(t *testing.T) {
 	require.Long(t)

@@ -101,7 +101,7 @@ func (s *fixture) add(region string, changes ...func(imap, smtp *filev1.DaemonCo
 	dir := filepath.Join(s.Dir, id+"-dav")
 	must(t, os.MkdirAll(filepath.Join(dir, "dav"), 0o755))
 	apache := &filev1.DaemonConfig{
-		Name: "apache", Driver: "process",
+		Name: "apache", Driver: "process", Storage: "nfs",
 		Process:  &filev1.ProcessConfig{Argv: []string{"apache2", "-D", "FOREGROUND", "-f", s.File(id+"-apache.conf", strings.ReplaceAll(apacheConfig, "DIR", dir))}},
 		Services: []*filev1.ServiceConfig{{Name: "webdav", Endpoints: []*filev1.EndpointConfig{{Host: n.host.Address, Port: 8081, Path: "/dav/"}}}},
 	}

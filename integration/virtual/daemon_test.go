@@ -121,8 +121,8 @@ func (d *mailDaemon) fit() bool {
 	return hostWorks && (hasProcess || canStart) && !wouldHarm
 }
 
-// risksMailboxes reports whether a start would put a Dovecot without `users` beside another one. A host that
-// is off counts, since it opens every mailbox after its boot.
+// risksMailboxes reports whether a start would put a Dovecot without `users` beside another one, or needs
+// mailboxes that nothing shows the host to have. A host that is off counts, since it opens every mailbox after its boot.
 func (d *mailDaemon) risksMailboxes() bool {
 	servesElsewhere := func(h *host) bool { return h != d.h && h.daemon(d.service).wants == judge.Serving }
 	return d.service == "imap" && d.h.w.story.Cluster.Mailboxes != "" && slices.ContainsFunc(d.h.w.hosts, servesElsewhere)

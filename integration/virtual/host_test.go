@@ -279,6 +279,9 @@ func (d *mailDaemon) config() *filev1.DaemonConfig {
 	if d.store() != "" {
 		c.Check = &filev1.CheckConfig{Interval: durationpb.New(checkInterval)}
 	}
+	if d.service == "imap" && d.h.w.story.Cluster.Mailboxes == "unnamed" {
+		c.Storage, c.Driver = "", agent.DriverExec
+	}
 	d.addIdentity(c)
 	return c
 }

@@ -156,7 +156,8 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: d.checkFails() && !d.lacksStore(),
 		Hangs: d.suffers(hung), StoreHangs: d.store() != "" && d.h.has(storeHung),
 		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
-		Unguarded: d.greets() && d.unfit(),
+		RisksMailboxes: d.wants != judge.Serving && d.risksMailboxes(),
+		Unguarded:      d.greets() && d.unfit(),
 	}
 	i.Fit, i.Sessions, i.Long = d.fit(), len(d.sessions), countLong(d.sessions)
 	i.StartTakes, i.StartsMute = d.startTakes(), d.mute || d.suffers(mute) && !d.running

@@ -38,7 +38,7 @@ func hostileCluster(t *testing.T) (c *cluster.Cluster, broken string) {
 		Process:  &filev1.ProcessConfig{Argv: []string{"sh", "-c", `while [ -e "$0" ]; do sleep 1; done`, queue}, Queue: []string{"echo", "1"}},
 		Services: []*filev1.ServiceConfig{{Name: "smtp-outbound"}}, Sender: &filev1.SenderConfig{RelayHost: markup("relay")},
 	}, {
-		Name: "spare", Driver: "process", Process: &filev1.ProcessConfig{Argv: []string{"false"}}, CertificateFile: certificate, KeyFile: key,
+		Name: "spare", Driver: "process", Storage: "local", Process: &filev1.ProcessConfig{Argv: []string{"false"}}, CertificateFile: certificate, KeyFile: key,
 		Services: []*filev1.ServiceConfig{{Name: "pop3", Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: 1, Tls: v1.Tls_TLS_IMPLICIT}}}},
 	}}
 	c.StartAgents(bound, nodes...)

@@ -37,7 +37,7 @@ var lacks = []string{reasons.FloorBlocksMove, reasons.LastNodeOfStore, reasons.L
 // faults hold a move until something works again.
 var faults = []string{
 	reasons.OthersUnproven, reasons.SickNodesNeedIt, reasons.LastValidCertificate, reasons.UsersNotBegun,
-	reasons.SecondDovecot,
+	reasons.SecondDovecot, reasons.StorageMissing,
 	reasons.EvidenceHolds, reasons.ServiceCheckFails,
 }
 

@@ -40,6 +40,7 @@ var kinds = map[string]kind{
 	reasons.SeriesConflict: {effect: reasons.EffectMailAtRisk, command: getNode},
 	reasons.UsersMixed:     {effect: reasons.EffectMailAtRisk, command: agentCheck},
 	reasons.NoCertificates: {effect: reasons.EffectExposed},
+	reasons.StorageMissing: {effect: reasons.EffectMailAtRisk, command: agentCheck},
 	reasons.SenderFault:    {effect: reasons.EffectMailWaits, command: agentCheck},
 	reasons.MailStalls:     {effect: reasons.EffectMailWaits},
 

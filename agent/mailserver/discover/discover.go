@@ -113,7 +113,7 @@ func containerNotes(p Process, kind Kind) []string {
 	leftOut := fmt.Sprintf("%s runs in a container as process %d, and is left out: ", p.kind, p.PID)
 	contained, hasEntry := kind.(Contained)
 	if !hasEntry {
-		return []string{leftOut + "describe it with `driver: external`"}
+		return []string{leftOut + "describe it with `driver: external` and its `storage`"}
 	}
 	entry := strings.Split(strings.TrimSpace(contained.ContainerEntry()), "\n")
 	return append([]string{leftOut + "add this to `daemons`, and replace the words in capitals"}, entry...)

@@ -129,7 +129,7 @@ func holdsDrain(r *v1.Reason, n *v1.Node, needsMove map[string]v1.Action) bool {
 	switch r.GetCode() {
 	case reasons.QueueLeft, reasons.ServiceCheckFails:
 		return false // the node's record has its queue, and a sick service drains too
-	case reasons.FloorShort, reasons.FloorBroken, reasons.UsersNotBegun, reasons.SecondDovecot:
+	case reasons.FloorShort, reasons.FloorBroken, reasons.UsersNotBegun, reasons.SecondDovecot, reasons.StorageMissing:
 		return serves
 	case reasons.SenderFault:
 		return needsMove["smtp-outbound"] == v1.Action_ACTION_DRAIN

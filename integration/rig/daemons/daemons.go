@@ -47,14 +47,19 @@ type Instance struct {
 	Command *filev1.ProcessConfig
 }
 
-// Config returns the daemon's entry in the agent's config, for the process driver.
+// Config returns the daemon's entry in the agent's config, for the process driver. Each Dovecot
+// claims the same store, so that it may replace another one.
 func (i *Instance) Config() *filev1.DaemonConfig {
-	return &filev1.DaemonConfig{
+	config := &filev1.DaemonConfig{
 		Name: i.Service, Driver: "process", Process: i.Command,
 		Services: []*filev1.ServiceConfig{{
 			Name: i.Service, Endpoints: []*filev1.EndpointConfig{{Host: i.Host, Port: uint32(i.Port), Tls: v1.Tls_TLS_NONE}},
 		}},
 	}
+	if i.Service == "imap" {
+		config.Storage = "nfs-1"
+	}
+	return config
 }
 
 // values are the inputs of the templates.

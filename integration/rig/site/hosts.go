@@ -53,9 +53,7 @@ func (s *Site) AddDovecot(id string) (cluster.Node, *daemons.Instance) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	config := dovecot.Config()
-	config.Storage = "nfs-1"
-	node.Zone, node.Daemons = id, append(node.Daemons, config)
+	node.Zone, node.Daemons = id, append(node.Daemons, dovecot.Config())
 	return node, dovecot
 }
 

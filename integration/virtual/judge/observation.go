@@ -164,6 +164,8 @@ type Instance struct {
 	Expired bool
 	// MayNotSend is true if its agent was told that PTR or SPF is missing.
 	MayNotSend bool
+	// RisksMailboxes is true if a start could damage the mailboxes of another host, or lack them.
+	RisksMailboxes bool
 	// CheckPassesNowhere is true if its check is wrong, and has passed on no host of its store.
 	CheckPassesNowhere bool
 	// AwaitsUsers is true if a silent host may have the users open that this Dovecot would get.

@@ -28,7 +28,8 @@ func (c *checker) belowFloor(part Part, text string) {
 	waits := c.repairWaits(part, assigned)
 	for _, node := range sortedKeys(c.look.Hosts) {
 		h := c.look.Hosts[node]
-		if !part.has(h) || h.Faulty || !h.Heard || h.Services[part.Service].MayNotSend || !c.lostInStore(h, part.Service) {
+		wouldHarm := h.Services[part.Service].MayNotSend || h.Services[part.Service].RisksMailboxes
+		if !part.has(h) || h.Faulty || !h.Heard || wouldHarm || !c.lostInStore(h, part.Service) {
 			continue
 		}
 		if cause := unused(h, part.Service); cause != "" && !c.excused(slices.Concat(c.keptFrom(node, part), waits)...) {

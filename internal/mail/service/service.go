@@ -59,6 +59,9 @@ func Of(name string) Traits {
 	return t
 }
 
+// HasMailboxes reports whether the service is known to give access to stored mail.
+func (t Traits) HasMailboxes() bool { return t.Known && !t.Queues }
+
 // EndsWhenSick reports whether a sick node ends the service's sessions, so that clients connect to
 // another node. This does not depend on Long: WebDAV has short requests, but a client sends them
 // over one connection for as long as that stays open.
