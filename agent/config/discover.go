@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"roster/agent/mailserver"
 	"roster/agent/mailserver/discover"
 	"roster/agent/mailserver/known"
 	"roster/internal/slice"
@@ -89,6 +90,11 @@ func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []
 		if *question.Into, err = q.Answer(question.Key, question.Text); errors.Is(err, ErrUnanswered) {
 			missing = append(missing, question.Key)
 		} else if err != nil {
+			return nil, err
+		}
+	}
+	if server, knows := known.As[mailserver.StoreFinder](d.Config); knows && d.Config.GetStorage() == LocalStorage {
+		if err := server.NotLocal(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -23,6 +23,12 @@ type Dependent interface {
 	Needs(_ context.Context, home string, other Server) bool
 }
 
+// StoreFinder knows where its mailboxes are.
+type StoreFinder interface {
+	// NotLocal returns why `storage: local` is wrong for it, with the fix. It returns nil if nothing shows that.
+	NotLocal(context.Context) error
+}
+
 // SecretHolder has passwords in its settings, or in the files that they name.
 type SecretHolder interface {
 	// Secrets is called before each new text leaves the agent, so it must not start a process each time.

@@ -130,3 +130,28 @@ func TestDovecotsThatServeWithoutUsersKeepTheirClientsAndPage(t *testing.T) {
 	p.editAgents("s/user_proxy: false/user_proxy: true/")
 	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
 }
+
+// The machine may have no NFS. So this mounts another type that hosts share, and lets nothing serve it.
+func TestTheJoinRefusesLocalStorageOnSharedFiles(t *testing.T) {
+	require.Long(t)
+	t.Parallel()
+	p := boot(t, platform.Options{Hosts: 1})
+	if p == nil {
+		return
+	}
+	h, join := p.Hosts[0], `"$ROSTER" agent join `+p.Token("agent")+` --node "$NAME" --storage local`
+	const mount = `mkdir -p /var/vmail/example.test/far; exec 3<>/dev/fuse
+		mount -i -t fuse.glusterfs -o fd=3,rootmode=40000,user_id=0,group_id=0 files:/mail /var/vmail/example.test/far`
+	if out, err := h.Try(mount); err != nil {
+		t.Skipf("this machine cannot mount FUSE: %v\n%s", err, out)
+	}
+	if out, err := h.Try(join); err == nil || allHave("files:/mail", fmt.Sprint(out, err)) != nil {
+		t.Fatalf("the join: %s, %v", out, err)
+	}
+	h.Sh(`test ! -e /etc/roster/agent.yaml; umount -l /var/vmail/example.test/far; ` + join)
+	h.Sh(mount)
+	if out, passes := agentCheck(h); passes || allHave("files:/mail", out) != nil {
+		t.Errorf("agent check: %s", out)
+	}
+	h.Sh("umount -l /var/vmail/example.test/far")
+}
