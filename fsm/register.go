@@ -8,6 +8,7 @@ import (
 
 	"roster/fsm/schema"
 	"roster/internal/node"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/naming"
 	"roster/proto/reasons"
@@ -63,6 +64,9 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	}
 	if !proto.Equal(before.GetClaims(), claims) {
 		after.Claims = claims
+		if d.since(schema.Sixth) {
+			forgetLocalDeliveries(after)
+		}
 		takeEffect(after)
 		if node.Observes(before) != node.Observes(after) {
 			after.Generation++ // see activateNode
@@ -83,6 +87,12 @@ func (d *draft) registerNode(c *storev1.RegisterNode) *storev1.Result {
 	}
 	d.emitRegistered(before, after)
 	return d.putNode(before, after)
+}
+
+// forgetLocalDeliveries frees the services of an MTA that no longer delivers to the node's own disk. The
+// mailboxes there belong to other services.
+func forgetLocalDeliveries(n *v1.Node) {
+	n.LocalData = slice.Filter(n.GetLocalData(), func(service string) bool { return !node.Relays(n, service) })
 }
 
 func (d *draft) registerNew(c *storev1.RegisterNode, claims *v1.NodeClaims) *storev1.Result {

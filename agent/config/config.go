@@ -35,6 +35,9 @@ type Config struct {
 	Claims *v1.NodeClaims
 	// Daemons are the daemons that the node can run, as in the config file.
 	Daemons []*filev1.DaemonConfig
+	// Deliveries has the store into which an MTA delivers on this host, by the daemon's name. Loading a
+	// file fills it from the MTA's settings.
+	Deliveries map[string]string
 	// NeverStop names services that are never drained or stopped.
 	NeverStop []string
 	// FreezeFile is a path. While this file exists, the agent changes nothing.

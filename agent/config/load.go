@@ -101,6 +101,7 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		}
 	}
 	cfg.addPresetNeeds()
+	cfg.Deliveries = deliveries(cfg.Daemons)
 	return cfg
 }
 

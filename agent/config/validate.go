@@ -117,6 +117,7 @@ func (c *checker) daemons() {
 			c.add(at.To("services"), "list what it can serve, as `services: [{name: imap, endpoints: [{host: ADDRESS, port: 143}]}]`", "daemon %s has no service", name)
 		}
 		c.preset(d, at)
+		c.routesMail(d, at)
 		c.checkParts(d, at)
 		c.driver(d, at)
 		c.configFiles(d, at)

@@ -23,6 +23,12 @@ type Dependent interface {
 	Needs(_ context.Context, home string, other Server) bool
 }
 
+// Deliverer is an MTA that can tell whether it puts mail into mailboxes of its own host.
+type Deliverer interface {
+	// DeliversOnHost reports true if the settings do not rule that out.
+	DeliversOnHost(context.Context) bool
+}
+
 // StoreFinder knows where its mailboxes are.
 type StoreFinder interface {
 	// NotLocal returns why `storage: local` is wrong for it, with the fix. It returns nil if nothing shows that.

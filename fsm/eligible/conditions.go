@@ -59,7 +59,9 @@ const (
 	SecondDovecot
 	// StorageMissing means that the node does not say where its mailboxes are, and other nodes have some too.
 	StorageMissing
-	last = StorageMissing
+	// DeliversElsewhere means that the node's MTA would put the pool's mail into the mailboxes of another store.
+	DeliversElsewhere
+	last = DeliversElsewhere
 )
 
 // BuiltinLabels are the labels that rules read even if the topology does not name them.
@@ -188,6 +190,10 @@ var conditions = [last + 1]condition{
 	StorageMissing: {
 		reason:    reasons.StorageMissing,
 		ofService: func(r *Rules, a Ask, s *Service) bool { return r.mailboxes.mayLackMailboxes(a.Node.Node, s.GetName()) },
+	},
+	DeliversElsewhere: {
+		reason:    reasons.DeliversElsewhere,
+		ofService: deliversElsewhere,
 	},
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,

@@ -68,7 +68,7 @@ func (r *Rules) Failed(a Ask) Code {
 	if !a.Node.failed {
 		return Yes
 	}
-	return r.first(a, FailsHere, FailedLately, MayNotSend, NoUserGuard, SecondDovecot, StorageMissing)
+	return r.first(a, FailsHere, FailedLately, MayNotSend, NoUserGuard, SecondDovecot, StorageMissing, DeliversElsewhere)
 }
 
 // SendingBlocks returns the failed check for which a service must not start on a node, or nil. It

@@ -26,7 +26,8 @@ type Rules struct {
 	hasUsers    bool                   // a pool or a store has `users`
 	groupings   map[string]v1.Grouping
 
-	mailboxes MailboxRule
+	mailboxes     MailboxRule
+	hasDeliveries bool // some MTA delivers on its own host
 
 	domains []string // those of smtp-outbound
 	policy  *v1.Policy
@@ -58,6 +59,8 @@ type Pool struct {
 	// properties is the pool's `where` without the location, so that another region can
 	// replace a lost one. A stand-in must match the properties of a pool with its service.
 	properties selector
+	// deliveries has stores by the name of a service; see findDeliveries.
+	deliveries map[string][]string
 }
 
 // Node is a node with the facts from its record that the rules need for each service.
@@ -105,6 +108,7 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 	r.hasUsers = health.AsksForUsers(top) || len(r.groupings) > 0
 	r.mailboxes = MailboxRuleOf(top, nodes)
 	r.findMailboxes(nodes)
+	r.findDeliveries(nodes)
 	for _, p := range r.Pools {
 		p.lasting = r.applicable(Ask{Pool: p})
 		p.stores = r.chooseStores(p, nodes)
@@ -143,7 +147,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 	services := len(r.Services)
 	flags := make([]bool, 3*services*len(nodes))
 	out := make([]Node, len(nodes))
-	guardsMailboxes := r.hasUsers || r.mailboxes.Applies()
+	guardsMailboxes := r.hasUsers || r.mailboxes.Applies() || r.hasDeliveries
 	for i, msg := range nodes {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]

@@ -16,7 +16,7 @@ func (s *Service) checkStorage(n *v1.Node, p *Pool) Code {
 	switch {
 	case has != "" && wants != "" && has != wants:
 		return OtherStore
-	case !p.Bound(s):
+	case !p.Bound(s), node.Relays(n, s.GetName()):
 		return Yes
 	case health.HasMailboxes(n, s.GetName()), node.Assignment(n, s.GetName()) != nil:
 		return Yes // the node has the mailboxes, or already has the service assigned

@@ -18,7 +18,7 @@ func (r *Rule) Answer() *v1.Traffic {
 	nodes := make(map[health.Group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
-			if g := health.GroupOf(n, claim.GetName()); !r.isLeftOut(n, g.Service) {
+			if g := r.backendOf(n, claim.GetName()); !r.isLeftOut(n, g.Service) {
 				nodes[g] = append(nodes[g], n)
 			}
 		}

@@ -41,9 +41,9 @@ func (r *Rule) storesOfPools() map[string]poolStores {
 				continue
 			}
 			if a := node.Assignment(n, service); a != nil {
-				stores[service] = stores[service].with(a.GetPool(), health.GroupOf(n, service))
+				stores[service] = stores[service].with(a.GetPool(), r.backendOf(n, service))
 			} else if pool := poolOfDrained(n, service); pool != nil {
-				stores[service] = stores[service].with(pool.GetName(), health.GroupOf(n, service))
+				stores[service] = stores[service].with(pool.GetName(), r.backendOf(n, service))
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func (r *Rule) sortStores(stores map[string]poolStores) {
 	first := make(map[health.Group]int)
 	for i, n := range slices.Backward(r.Nodes) {
 		for _, claim := range n.GetClaims().GetServices() {
-			first[health.GroupOf(n, claim.GetName())] = i
+			first[r.backendOf(n, claim.GetName())] = i
 		}
 	}
 	for _, pools := range stores {

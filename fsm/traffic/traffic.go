@@ -37,11 +37,13 @@ type Rule struct {
 	shares map[health.Group]*shares
 	// further is the result of furtherDovecots.
 	further map[nodeOfStore]bool
+	// divided is the result of dividedServices.
+	divided map[string]bool
 }
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	return &Rule{c, health.Count(c.Nodes), sharesOf(c), furtherDovecots(c)}
+	return &Rule{c, health.Count(c.Nodes), sharesOf(c), furtherDovecots(c), dividedServices(c.Nodes)}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service

@@ -3,6 +3,7 @@ package platform
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -150,8 +151,33 @@ func TestTheJoinRefusesLocalStorageOnSharedFiles(t *testing.T) {
 	}
 	h.Sh(`test ! -e /etc/roster/agent.yaml; umount -l /var/vmail/example.test/far; ` + join)
 	h.Sh(mount)
-	if out, passes := agentCheck(h); passes || allHave("files:/mail", out) != nil {
+	if out, err := agentCheck(h); err == nil || allHave("files:/mail", out) != nil {
 		t.Errorf("agent check: %s", out)
 	}
 	h.Sh("umount -l /var/vmail/example.test/far")
+}
+
+// awaitBackends waits until the balancers of inbound mail have these backends, such as "mail-1+mail-2".
+func (p *fixture) awaitBackends(want ...string) {
+	p.T.Helper()
+	const each = `{{range .Backends}}{{if eq .Service "smtp-inbound"}} {{range $i, $s := .Servers}}{{if $i}}+{{end}}{{.Node}}{{end}}{{end}}{{end}}`
+	template := p.File("backends.tmpl", each)
+	cluster.Until(p.T, platform.Bound, fmt.Sprint("the backends are ", want), func() error {
+		result := p.CLI("endpoint", "render", "--template", template)
+		return unless(slices.Equal(strings.Fields(result.Stdout), want), result.String())
+	})
+}
+
+func TestAPostfixThatDeliversToItsOwnDiskHasItsOwnBackend(t *testing.T) {
+	require.Long(t)
+	t.Parallel()
+	p := boot(t, platform.Options{})
+	if p == nil {
+		return
+	}
+	p.AdoptWith("sed -i 's/storage: nfs-1/storage: local/' /etc/roster/agent.yaml")
+	p.Serve()
+	p.awaitBackends("mail-1", "mail-2")
+	p.editAgents(`s/^( *)- preset: postfix.*/&\n\1  routes_mail: true/`)
+	p.awaitBackends("mail-1+mail-2")
 }

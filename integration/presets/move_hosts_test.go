@@ -34,6 +34,7 @@ systemctl start dovecot postfix
 mv /etc/roster/agent.yaml /etc/roster/head.yaml
 roster agent discover --storage local >/tmp/found.yaml
 { cat /etc/roster/head.yaml; sed -n '/^daemons:/,$p' /tmp/found.yaml; } >/etc/roster/agent.yaml
+sed -i -E 's/^( *)- preset: postfix.*/&\n\1  routes_mail: true/' /etc/roster/agent.yaml # so that a drain needs no consent
 systemctl start roster-agent
 `
 

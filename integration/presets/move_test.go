@@ -256,7 +256,7 @@ func (m *movers) shareStore() {
 	m.t.Helper()
 	m.from.sh("echo /shared >/srv/was")
 	m.to.sh("ln -sfn /shared /srv/mail")
-	m.restartAgents("sed -i 's/storage: local/storage: nfs-1/' /etc/roster/agent.yaml", m.both()...)
+	m.restartAgents(`sed -i -E 's/^( *)storage: local/\1storage: nfs-1\n\1user_proxy: true/' /etc/roster/agent.yaml`, m.both()...)
 }
 
 // restartAgents runs a script on hosts while their agents are stopped.

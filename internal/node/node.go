@@ -71,6 +71,12 @@ func Store(n *v1.Node, service string) string {
 	return ""
 }
 
+// Relays reports whether a service queues mail, and is bound to no store.
+func Relays(n *v1.Node, service string) bool {
+	claim := Claim(n, service)
+	return claim.GetLocalQueue() && claim.GetStorage() == ""
+}
+
 // Daemon returns the report on a daemon, or nil.
 func Daemon(n *v1.Node, name string) *v1.DaemonReport {
 	for _, d := range n.GetDaemons() {
