@@ -8,6 +8,7 @@ import (
 	"roster/internal/mail/taskreload"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/problems"
@@ -26,14 +27,22 @@ func (t *sources) notices() []*problem {
 	return problems.Limited(all)
 }
 
+// unsafeNotices has the effects of the notices about an unsafe state. These count also on a node that only observes.
+var unsafeNotices = map[string]string{
+	usergroup.WarnUnsafeWrites: reasons.EffectMailAtRisk,
+}
+
 func (t *sources) notice(notice node.Notice) *problem {
 	n := t.in.State.Node(notice.Node)
-	p := faultIf(notice.MayHideFailure() && !node.Observes(n), notice.Reason())
+	effect, isUnsafe := unsafeNotices[notice.GetCode()]
+	p := faultIf(isUnsafe || notice.MayHideFailure() && !node.Observes(n), notice.Reason())
 	p.Planned, p.Priority = t.f.away[notice.Node], late
 	p.Shown = reasons.OfNotice(notice.Notice, "", reasons.List(notice.Services))
 	p.Shown.Args["nodes"] = notice.Node
 	p.Alike = problems.Except(p.Shown, "nodes")
 	switch {
+	case isUnsafe:
+		p.Effects = present(reasons.New(effect))
 	case p.Cause.GetArgs()["what"] == "health":
 		same := explain.Fault(n, diagnosis.OfNotice(notice.Notice))
 		p.Alike = "health " + same

@@ -109,12 +109,12 @@ func TestACheckNamesAProtocolOrAPeerThatAnEditRemoves(t *testing.T) {
 	n.expect(nil)
 	n.child("config")
 	n.Review(t.Context())
-	n.configure(correct() + "protocols = imap\nmmap_disable = yes\nmail_fsync = always\n")
+	n.configure(correct() + "protocols = imap\n")
 	if _, codes := n.check(); !slices.Equal(codes, []string{usergroup.WarnReloadAddsGap}) {
 		t.Errorf("before the reload: %v", codes)
 	}
 	codes := slice.Map(n.Exposures(t.Context(), []string{"192.0.2.1:7430"}), (*v1.Notice).GetCode)
-	if !slices.Contains(codes, warnNoLMTP) || !slices.Contains(codes, warnDistrustsPeer) || slices.Contains(codes, warnNotForSharedFiles) {
+	if !slices.Contains(codes, warnNoLMTP) || !slices.Contains(codes, warnDistrustsPeer) {
 		t.Errorf("the warnings are %v", codes)
 	}
 }

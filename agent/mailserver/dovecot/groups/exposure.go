@@ -12,13 +12,12 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// The codes of the warnings about settings that put mail at risk, or give others the rights of a node.
+// The codes of the warnings about settings that fail clients, or give others the rights of a node.
 const (
-	warnNotForSharedFiles = "NOT_FOR_SHARED_FILES"
-	warnNoLMTP            = "NO_LMTP"
-	warnDistrustsPeer     = "DISTRUSTS_PEER"
-	warnTrustsOthers      = "TRUSTS_OTHER_HOSTS"
-	warnPasswordReadable  = "DOVEADM_PASSWORD_READABLE"
+	warnNoLMTP           = "NO_LMTP"
+	warnDistrustsPeer    = "DISTRUSTS_PEER"
+	warnTrustsOthers     = "TRUSTS_OTHER_HOSTS"
+	warnPasswordReadable = "DOVEADM_PASSWORD_READABLE"
 )
 
 // PeerPorts returns the number of ports for other nodes.
@@ -30,9 +29,6 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 		all = append(all, &v1.Notice{Code: code, Text: "Warning: " + text, Advice: true})
 	}
 	disk := s.settingsOnDisk(ctx)
-	if lacking := forSharedFiles(disk); len(lacking) > 0 {
-		warn(warnNotForSharedFiles, "on shared files, a lost host can lose mail or damage indexes; fix: set "+strings.Join(lacking, " and "))
-	}
 	if disk != nil && !slices.Contains(enabled(disk), "lmtp") {
 		warn(warnNoLMTP, "other nodes cannot pass mail to this one; fix: add lmtp to `protocols`")
 	}
@@ -66,18 +62,6 @@ func (s *Server) settingsOnDisk(ctx context.Context) map[string]settings {
 	}
 	disk, _ := s.onDisk(ctx, in, own)
 	return disk.settings
-}
-
-// forSharedFiles returns the lines that Dovecot needs on shared files, and that some protocol lacks.
-func forSharedFiles(all map[string]settings) (lacking []string) {
-	for _, need := range [][2]string{{"mmap_disable", "yes"}, {"mail_fsync", "always"}} {
-		for _, set := range all {
-			if set[need[0]] != need[1] { // neither is a default
-				lacking = append(lacking, "`"+need[0]+" = "+need[1]+"`")
-			}
-		}
-	}
-	return slices.Compact(lacking)
 }
 
 // trustedNetworks returns those of all protocols.

@@ -34,11 +34,3 @@ func TestWhichFileHasThePassword(t *testing.T) {
 		}
 	}
 }
-
-func TestEachProtocolNeedsTheSettingsForSharedFiles(t *testing.T) {
-	right := settings{"mmap_disable": "yes", "mail_fsync": "always"}
-	got := forSharedFiles(map[string]settings{"imap": right, "lmtp": {"mmap_disable": "yes"}})
-	if !slices.Equal(got, []string{"`mail_fsync = always`"}) {
-		t.Errorf("it lacks %v", got)
-	}
-}

@@ -41,6 +41,7 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	calls := s.cfg.Calls(ctx)
 	running := s.runningWays(ctx, calls)
 	r := usergroup.Review{Gaps: slice.Map(running.gaps, oneLine), Doubts: slice.Map(running.doubts, oneLine)}
+	r.Writes = oneLine(g.last.judgeWrites())
 	own, invalid := parseAddress(s.cfg.Address)
 	in, err := s.find(ctx)
 	if invalid != nil || err != nil || !in.running() {
@@ -57,6 +58,7 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	key := []time.Time{disk.judged, g.survey.running.at}
 	next := disk.ways(calls, g.survey.disk.get(key, func() []error { return doubts(disk.settings, queries{}) }))
 	next.gaps = slices.Concat(next.gaps, droppedProtocols(g.last.settings, disk.settings))
+	r.DiskWrites = oneLine(disk.judgeWrites())
 	disk.fault = cmp.Or(disk.fault, judgeFolder(s.cfg.Dir))
 	r.Disk, r.DiskGaps, r.DiskDoubts = disk.report(), slice.Map(next.gaps, oneLine), slice.Map(next.doubts, oneLine)
 	return r
