@@ -220,7 +220,7 @@ func (a *Agent) openGate(ctx context.Context) (*gate.Table, error) {
 	return table, nil
 }
 
-// forgetPeerPorts removes the rules of an earlier config with protect_peer_ports.
+// forgetPeerPorts removes the rules for peer ports if the config no longer wants them.
 func (a *Agent) forgetPeerPorts(ctx context.Context) {
 	if a.cfg.Peers.ProtectPorts {
 		return

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 
 	"roster/agent/daemon/systemd"
 	"roster/agent/link/setfile"
@@ -99,6 +100,9 @@ func configOf(raw *filev1.AgentConfig, base string) Config {
 		for _, path := range append(softwareOf(d).paths, &d.CertificateFile, &d.KeyFile) {
 			*path = under(*path)
 		}
+	}
+	if raw.ProtectPeerPorts == nil {
+		cfg.Peers.ProtectPorts = slices.ContainsFunc(cfg.Daemons, sharesUsers)
 	}
 	cfg.addPresetNeeds()
 	cfg.Deliveries = deliveries(cfg.Daemons)

@@ -114,12 +114,13 @@ func (g *guest) atBoot(script string) {
 	g.sh(script)
 }
 
-// guestConfig has no gate, since the guests' kernel lacks the family inet of nftables. With `user_proxy`,
+// guestConfig has no rules, since the guests' kernel lacks the family inet of nftables. With `user_proxy`,
 // a test may leave `users` out.
 const guestConfig = `node: NAME
 dir: /var/lib/roster/agent
 balancer: {listen: ":7410", allow: [` + netns.Hub + `]}
 fence: [/usr/local/bin/fence, "{node}"]
+protect_peer_ports: false
 daemons:
   - preset: dovecot
     storage: nfs-1

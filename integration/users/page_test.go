@@ -74,6 +74,7 @@ func followPage(s *fixture, root string) {
 	})
 	s.outage("step 3", func() { r.followTo("doveadm reload") }) // Dovecot's reload can cut a delivery
 	s.phase("step 4", func() {
+		s.refusesStrangers(s.nodes[0]) // its node is not activated yet
 		// A reader is slower than the agents' reports.
 		s.nodes[0].until(`test $(roster node list -o json | grep -c '"proven": *true') = 3 && roster topology import | grep 'users: by-name'`)
 		r.followTo("node activate")

@@ -77,7 +77,7 @@ func TestABrokenFenceIsFoundAndThePortsStayProtected(t *testing.T) {
 
 	h := s.nodes[0]
 	power.broken.Store(true)
-	configure(`fence_test: [/usr/local/bin/fence, status, "{node}"]` + "\nprotect_peer_ports: true")
+	configure(`fence_test: [/usr/local/bin/fence, status, "{node}"]`)
 	s.awaitInStatus(reasons.FenceTestFails)
 	awaitState("degraded", false)
 	h.sh("grep 'the switch refuses' /shared/log/mail-1.agent")
@@ -101,7 +101,7 @@ func TestABrokenFenceIsFoundAndThePortsStayProtected(t *testing.T) {
 	}
 	s.Members[0].Start()
 	h.until("roster agent check")
-	h.sh("sed -i /^protect_peer_ports/d /etc/roster/agent.yaml; systemctl reload roster-agent")
+	h.sh("echo 'protect_peer_ports: false' >>/etc/roster/agent.yaml; systemctl reload roster-agent")
 	h.until("! nft list table inet roster_gate_peers && test ! -e /var/lib/roster/agent/peers.nft")
 	if calls := power.calls.Load(); calls != 0 {
 		t.Errorf("the fence ran %d times", calls)

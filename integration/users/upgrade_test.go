@@ -45,6 +45,7 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 			s.awaitOK()
 		})
 		s.planned("afterwards", func() { s.everyUserWorks(s.nodes...) })
+		s.refusesStrangers(first)
 		s.judge()
 	}, fromRelease(release.Newest().Version))
 }

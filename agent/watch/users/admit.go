@@ -4,11 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
-
-// WarnPortsOpen is the code of the notice that other hosts than the peers may reach the peer ports.
-const WarnPortsOpen = "PEER_PORTS_OPEN"
 
 // addressesAfter returns the addresses of the store's hosts after a table, which may be nil. A table
 // in a recovery may lack hosts that still pass sessions on, so it only adds some.
@@ -25,13 +23,22 @@ func addressesAfter(known []string, t *v1.UserTable) (all []string) {
 	return slices.Compact(all)
 }
 
-// admit lets the known hosts reach the peer ports.
+// admit lets only the known hosts reach the peer ports.
 func (k *Keeper) admit(ctx context.Context) {
 	k.mu.Lock()
-	addresses := addressesAfter(k.addresses, k.newest)
+	addresses, hasPorts := addressesAfter(k.addresses, k.newest), k.review.HasPeerPorts
 	k.mu.Unlock()
-	err := k.cfg.Admit(ctx, addresses)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.notAdmitted = err
+	var open diagnosis.Text
+	if err := k.cfg.Admit(ctx, addresses, hasPorts); err != nil && hasPorts {
+		open = portsOpen(err)
+	}
+	if ctx.Err() == nil {
+		k.update(func(*v1.UserReport) { k.review.PortsOpen = open })
+	}
+}
+
+// portsOpen says that the peer ports are not protected, and why.
+func portsOpen(why error) diagnosis.Text {
+	return diagnosis.Sprintf("any host may store mail at the peer ports without a login, because %v; "+
+		"fix: if your own firewall admits only the nodes, write `protect_peer_ports: false` in the agent's config", why)
 }

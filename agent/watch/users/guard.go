@@ -3,8 +3,8 @@ package users
 import (
 	"context"
 
-	"roster/internal/diagnosis"
 	"roster/internal/slice"
+	"roster/internal/users/usergroup"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -21,7 +21,10 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 		k.update(func(r *v1.UserReport) { r.Guard = guard }) // a fault does not wait for the review
 	}
 	if review := k.cfg.Server.Review(ctx); ctx.Err() == nil {
-		k.update(func(r *v1.UserReport) { r.Guard, k.review = guard, review })
+		k.update(func(r *v1.UserReport) {
+			review.PortsOpen = k.review.PortsOpen
+			r.Guard, k.review = guard, review
+		})
 	}
 }
 
@@ -30,8 +33,8 @@ func (k *Keeper) Notices() []*v1.Notice {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	all := k.review.Notices(k.report.GetGuard(), k.report.GetGrouping())
-	if k.notAdmitted != nil {
-		all = append(all, diagnosis.Sprintf("`protect_peer_ports` fails: %v", k.notAdmitted).Advice(WarnPortsOpen))
+	if open := k.review.PortsOpen; open.Cause != "" {
+		all = append(all, open.Warning(usergroup.WarnPortsOpen))
 	}
 	return all
 }

@@ -2,9 +2,11 @@ package users
 
 import (
 	"context"
+	"os"
 
 	"roster/agent/mailserver"
 	"roster/agent/watch"
+	"roster/internal/diagnosis"
 	"roster/internal/users/usergroup"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -26,7 +28,7 @@ func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
 		place := placeOf(in.Daemon)
 		own.InspectUsers(ctx, place, c)
 		if usergroup.On(by) || c.GetUserGuard().GetProven() {
-			inspectPeerPorts(ctx, in.Host, c, place)
+			inspectPeerPorts(ctx, in.Host, c)
 		}
 		stored := ReadStored(place)
 		inspectFence(ctx, in.Daemon, c, place, stored.Others)
@@ -39,15 +41,11 @@ func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
 	}
 }
 
-// inspectPeerPorts warns if Roster's rules do not protect the peer ports.
-func inspectPeerPorts(ctx context.Context, h watch.Host, c *filev1.DaemonCheck, place Config) {
-	fix := "write `protect_peer_ports: true` in the agent's config, unless your firewall admits only the nodes"
-	if h.ProtectPeerPorts {
-		if OpenPeerPorts(h.Dir).InForce(ctx) {
-			return
-		}
-		fix = "install nftables, reload the agent, activate its node, and check again as root"
+// inspectPeerPorts adds a fault if Roster's rules should protect the peer ports, and do not. Only root can see them.
+func inspectPeerPorts(ctx context.Context, h watch.Host, c *filev1.DaemonCheck) {
+	if !h.ProtectPeerPorts || os.Geteuid() != 0 || OpenPeerPorts(h.Dir).InForce(ctx) {
+		return
 	}
-	watch.Advise(c, WarnPortsOpen, "Warning: any host may reach its peer ports, which begin at "+place.Address+
-		". One of them accepts mail without a login; fix: "+fix)
+	missing := diagnosis.Errorf("the agent's rules are missing; fix: install nftables, and run the agent as root")
+	c.Notices = append(c.Notices, portsOpen(missing).Warning(usergroup.WarnPortsOpen))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -80,6 +81,28 @@ func (t *PeerPorts) rulesFor(first netip.AddrPort, ports int, peers []string) []
 	}
 	last := min(int(first.Port())+ports-1, math.MaxUint16)
 	return fmt.Appendf(nil, peerRulesFormat, t.name, family, own, first.Port(), last, strings.Join(admitted, ", "))
+}
+
+// dialsFromOwnAddress checks that this host reaches its peers from the address that their rules admit. If it
+// does not, the peers probably do not either. It sends no packet.
+func dialsFromOwnAddress(own string, peers []string) error {
+	first, _ := netip.ParseAddrPort(own) // Admit reports the error
+	for _, peer := range peers {
+		to, err := netip.ParseAddrPort(peer)
+		if err != nil || !first.IsValid() {
+			continue
+		}
+		route, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
+		if err != nil {
+			continue // no session takes that way
+		}
+		from, _ := netip.ParseAddrPort(route.LocalAddr().String())
+		_ = route.Close()
+		if plain(from) != plain(first) {
+			return diagnosis.Errorf("this host reaches %s from %s, and not from its peer address; fix: give all nodes a `peer_address` in one network", plain(to), plain(from))
+		}
+	}
+	return nil
 }
 
 // plain returns an IP address without its zone, which may contain any text.

@@ -45,8 +45,9 @@ type Config struct {
 	FenceTimeout time.Duration
 	// Ports is the number of the server's ports for peers, which begin at Address.
 	Ports int
-	// Admit lets only the hosts with some addresses reach them. It is called once a second, and may be nil.
-	Admit func(ctx context.Context, addresses []string) error
+	// Admit lets only the hosts with some addresses reach them. inUse is false while the server's config lacks
+	// those ports. It is called once a second, and may be nil.
+	Admit func(ctx context.Context, addresses []string, inUse bool) error
 	// Calls is for the server. It returns what each MTA of the host calls.
 	Calls func(context.Context) []usergroup.Calls
 	// Set returns the agent's newest set, or nil.
@@ -92,9 +93,8 @@ type Keeper struct {
 	// decided is the last state of the guard that was not unknown.
 	decided *v1.UserGuard
 	review  usergroup.Review
-	// addresses are those in the state. notAdmitted is the last error of Admit.
-	addresses   []string
-	notAdmitted error
+	// addresses are those in the state.
+	addresses []string
 }
 
 // New reads what the last agent process stored, and makes the first report.

@@ -29,6 +29,7 @@ type host struct {
 	closed       error
 	disconnected []string
 	admitted     []string
+	noFirewall   error
 	fences       int
 	hangs        bool
 	// routing is how long Route takes.
@@ -90,9 +91,9 @@ func start(t *testing.T, dir, boot string) *host {
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
 		},
-		Admit: func(_ context.Context, addresses []string) error {
-			h.with(func() { h.admitted = addresses })
-			return nil
+		Admit: func(_ context.Context, addresses []string, _ bool) (err error) {
+			h.with(func() { h.admitted, err = addresses, h.noFirewall })
+			return err
 		},
 		Fence: func(ctx context.Context, _ string) error {
 			h.with(func() { h.fences++ })

@@ -84,12 +84,19 @@ func callsOf(callers []mailserver.Caller) func(context.Context) []usergroup.Call
 	}
 }
 
-// admitPeers returns the value of Config.Admit.
-func admitPeers(c Config, table *PeerPorts) func(context.Context, []string) error {
-	return func(ctx context.Context, addresses []string) error {
-		// An agent that may not act closes no port. But it keeps existing rules current, or they would refuse a new node.
-		if !c.Acts() && !table.Saved() {
+// admitPeers returns the value of Config.Admit. It also acts on a node that only observes, since the ports
+// come from Roster's own part of the config.
+func admitPeers(c Config, table *PeerPorts) func(context.Context, []string, bool) error {
+	return func(ctx context.Context, addresses []string, inUse bool) error {
+		if table.Saved() { // old rules would refuse a new node
+			return table.Admit(ctx, c.Address, c.Ports, addresses)
+		}
+		if !inUse {
 			return nil
+		}
+		// The first rules must not cut off the nodes of a store whose groups are on already.
+		if err := dialsFromOwnAddress(c.Address, addresses); err != nil && usergroup.On(Grouping(c.DataDir)) {
+			return err
 		}
 		return table.Admit(ctx, c.Address, c.Ports, addresses)
 	}

@@ -18,6 +18,8 @@ const (
 	WarnDoubt = "USERS_MAY_NOT_BE_PASSED_ON"
 	// WarnUnsafeWrites: a lost host can lose mail that the server has accepted.
 	WarnUnsafeWrites = "NOT_FOR_SHARED_FILES"
+	// WarnPortsOpen: other hosts than the nodes may reach the peer ports.
+	WarnPortsOpen = "PEER_PORTS_OPEN"
 	// WarnReloadRisksWrites: a reload would cause WarnUnsafeWrites.
 	WarnReloadRisksWrites = "RELOAD_BREAKS_WRITES"
 	// WarnReloadStops: after a reload, two hosts could open one mailbox, so the agent would stop the server.
@@ -42,6 +44,10 @@ type Review struct {
 	DiskGaps, DiskDoubts []diagnosis.Text
 	// Writes says why the server's writes are not safe on shared files. DiskWrites is that after a reload.
 	Writes, DiskWrites diagnosis.Text
+	// HasPeerPorts is true if the server listens for other nodes, or would after a reload or a start.
+	HasPeerPorts bool
+	// PortsOpen says why other hosts may reach those ports too. The agent adds it.
+	PortsOpen diagnosis.Text
 	// Invalid says why the server would refuse its files.
 	Invalid diagnosis.Text
 }
@@ -108,7 +114,7 @@ func (r Review) Reported(guard *v1.UserGuard, by v1.Grouping) *v1.UserGuard {
 	}
 	guard = proto.CloneOf(guard)
 	fault := cmp.Or(ownFault(guard), cmp.Or(r.Gaps...), r.Invalid, ownFault(r.Disk), cmp.Or(r.DiskGaps...),
-		r.Writes, r.DiskWrites, cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
+		r.Writes, r.DiskWrites, r.PortsOpen, cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
 	guard.Fault, guard.FaultDiagnosis = fault.Fields()
 	guard.SharesMailboxes = guard.GetSharesMailboxes() || r.Disk.GetSharesMailboxes()
 	return guard
@@ -121,5 +127,5 @@ func WarnsOfReload(n *v1.Notice) bool {
 
 // Warns reports whether a notice is from a review.
 func Warns(n *v1.Notice) bool {
-	return slices.Contains([]string{WarnGap, WarnDoubt, WarnUnsafeWrites}, n.GetCode()) || WarnsOfReload(n)
+	return slices.Contains([]string{WarnGap, WarnDoubt, WarnUnsafeWrites, WarnPortsOpen}, n.GetCode()) || WarnsOfReload(n)
 }

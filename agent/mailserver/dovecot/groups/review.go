@@ -41,7 +41,7 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	calls := s.cfg.Calls(ctx)
 	running := s.runningWays(ctx, calls)
 	r := usergroup.Review{Gaps: slice.Map(running.gaps, oneLine), Doubts: slice.Map(running.doubts, oneLine)}
-	r.Writes = oneLine(g.last.judgeWrites())
+	r.Writes, r.HasPeerPorts = oneLine(g.last.judgeWrites()), g.last.hasPeerPorts()
 	own, invalid := parseAddress(s.cfg.Address)
 	in, err := s.find(ctx)
 	if invalid != nil || err != nil || !in.running() {
@@ -58,10 +58,15 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	key := []time.Time{disk.judged, g.survey.running.at}
 	next := disk.ways(calls, g.survey.disk.get(key, func() []error { return doubts(disk.settings, queries{}) }))
 	next.gaps = slices.Concat(next.gaps, droppedProtocols(g.last.settings, disk.settings))
-	r.DiskWrites = oneLine(disk.judgeWrites())
+	r.DiskWrites, r.HasPeerPorts = oneLine(disk.judgeWrites()), r.HasPeerPorts || disk.hasPeerPorts()
 	disk.fault = cmp.Or(disk.fault, judgeFolder(s.cfg.Dir))
 	r.Disk, r.DiskGaps, r.DiskDoubts = disk.report(), slice.Map(next.gaps, oneLine), slice.Map(next.doubts, oneLine)
 	return r
+}
+
+// hasPeerPorts reports whether a config has Roster's part, whatever else it lacks.
+func (f finding) hasPeerPorts() bool {
+	return f.settings["doveadm"]["service/doveadm/inet_listener/roster-doveadm/port"] != ""
 }
 
 // droppedProtocols returns a gap for each protocol that a reload would turn off. Other nodes would still pass it on.
