@@ -177,10 +177,16 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range a.workers {
 		w.Start(ctx, &wait)
 	}
-	wait.Go(func() { a.secrets.Run(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
 	wait.Go(func() { a.boundLogs(ctx) })
-	wait.Go(func() { a.link.Run(ctx, instance, a.awaitFirstProbes) })
+	// At a shutdown, the reports go on until the watchers have left.
+	reporting, endReports := context.WithCancel(context.WithoutCancel(ctx))
+	defer endReports()
+	wait.Go(func() { a.secrets.Run(reporting) })
+	wait.Go(func() { a.link.Run(reporting, instance, a.awaitFirstProbes) })
+	<-ctx.Done()
+	a.leave(reporting)
+	endReports()
 	wait.Wait()
 	return nil
 }

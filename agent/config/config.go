@@ -85,6 +85,8 @@ type SimulatedHost struct {
 	BootID string
 	// Members are the API addresses of the members on the host, sorted.
 	Members []string
+	// ShutsDown reports whether the host shuts down. It may be nil.
+	ShutsDown func() bool
 	// Listen opens the port for load balancers.
 	Listen func(address string) (net.Listener, error)
 	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.

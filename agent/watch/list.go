@@ -71,6 +71,11 @@ func (l *List) Notices() (all []*v1.Notice) {
 	return all
 }
 
+// Leavers returns those that have something to give up.
+func (l *List) Leavers() []Leaver {
+	return slices.DeleteFunc(those[Leaver](l), func(w Leaver) bool { return !w.MayLeave() })
+}
+
 // MayStart returns the first refusal of a StartGuard.
 func (l *List) MayStart(ctx context.Context, replaces bool) error {
 	for _, w := range those[StartGuard](l) {

@@ -38,6 +38,12 @@ type (
 	HandshakeListener interface{ Saw(probe.Handshake) }
 	// Noticer has warnings for the report of each service of the daemon.
 	Noticer interface{ Notices() []*v1.Notice }
+	// Leaver gives something up when the host shuts down, but not when only the agent ends. Leave is called
+	// after the context of Run has ended, if MayLeave is true. Members still get reports meanwhile.
+	Leaver interface {
+		MayLeave() bool
+		Leave(context.Context)
+	}
 	// StartGuard may refuse a start. See daemon.Spec.MayStart.
 	StartGuard interface {
 		MayStart(ctx context.Context, replaces bool) error

@@ -26,7 +26,7 @@ func (t *table) completes(h *host) bool {
 
 // sound reports whether the Dovecot of a host runs with its guard, and members and peers reach it.
 func (t *table) sound(h *host) bool {
-	if h.GetSilent() || node.Observes(h.node) {
+	if h.GetSilent() || h.gaveUp() || node.Observes(h.node) {
 		return false
 	}
 	return h.server().Guarded() && t.fault(h, t.GetGrouping()) == nil && t.reached(h)

@@ -54,7 +54,7 @@ func (t *table) grant() {
 	for _, h := range t.hosts {
 		var gains set
 		switch {
-		case everything && !h.GetSilent():
+		case everything && !h.GetSilent() && !h.gaveUp():
 			gains = usergroup.All()
 		case h.routed != h.owned && t.completes(h):
 			gains = h.routed.Without(t.openBesides(h))

@@ -45,6 +45,7 @@ func (c Cluster) Next(f Fencing) *v1.UserTable {
 		t.endFence(f)
 		if t.recover(); !t.GetRecovering() {
 			t.readReports()
+			t.takeGivenUp()
 			t.regroup()
 			t.route()
 			t.grant()

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 	"slices"
+	"syscall"
 	"time"
 
 	"roster/agent/health/check"

@@ -66,6 +66,8 @@ type host struct {
 	// life ends when the agent's process is killed.
 	life context.Context
 	stop func()
+	// endAgent is like stop, but the host still answers the calls of the agent.
+	endAgent func()
 }
 
 // fault is something that is wrong with a host.
@@ -99,6 +101,8 @@ func exits(service string) fault       { return fault(service + " exits at its s
 func mute(service string) fault        { return fault(service + " starts and never answers") }
 func hung(service string) fault        { return fault(service + " hangs") }
 func ignoresStop(service string) fault { return fault(service + " ignores its stop") }
+
+const shutsDown fault = "shuts down"
 
 const balancerPort = 7410
 
@@ -176,8 +180,10 @@ func (h *host) start() {
 	a, err := agent.New(cfg)
 	must(err)
 	done := make(chan struct{})
+	running, end := context.WithCancel(ctx)
 	h.w.locked(func() {
 		h.agent, h.life, h.stop = a, ctx, func() { cancel(); <-done }
+		h.endAgent = func() { end(); <-done }
 		h.agentStarted = time.Now()
 		for _, d := range h.daemons {
 			d.agentStarts()
@@ -185,7 +191,7 @@ func (h *host) start() {
 	})
 	go func() {
 		defer close(done)
-		if err := a.Run(ctx); err != nil {
+		if err := a.Run(running); err != nil {
 			h.w.log.breaks("crash/agent", "the agent of %s ends with: %v", h.ID, err)
 		}
 	}()
@@ -202,6 +208,10 @@ func (h *host) config(life context.Context) agent.Config {
 		Probe: func(ctx context.Context, e *v1.Endpoint) error { return h.daemon(e.GetService()).probe(ctx) },
 		Dial:  h.wire.Dial, Figures: h.figures,
 		Host: &agent.SimulatedHost{BootID: fmt.Sprint("boot-", h.boots), Listen: h.wire.Listen, Checks: map[string]func(context.Context) error{}},
+	}
+	cfg.Host.ShutsDown = func() (is bool) {
+		w.locked(func() { is = h.has(shutsDown) })
+		return is
 	}
 	if h.observes {
 		cfg.Claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE

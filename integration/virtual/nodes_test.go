@@ -73,6 +73,19 @@ func (w *world) powerOff(h *host, do func()) {
 	})
 }
 
+// shutDown ends the agent as systemd does, and then powers the host off.
+func (w *world) shutDown(s story.Step, h *host) {
+	var endAgent func()
+	w.locked(func() { endAgent = h.endAgent })
+	w.during(func() {
+		endAgent()
+		w.fault(s, poweredOff)
+	}, func(n int) {
+		h.disturb(0)
+		h.faults[shutsDown] += n
+	})
+}
+
 func (w *world) switchOff(s story.Step, h *host) {
 	defer w.log.inEffect(s.Verb)()
 	if w.empty(h) {

@@ -14,6 +14,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 	story.CutMember:   onMembers(func(m *member, s story.Step, n int) { m.cut[s.How()] += n }),
 	story.JumpClock:   onMembers(func(m *member, s story.Step, n int) { m.clock += time.Duration(n) * s.Options.Duration("by") }),
 	story.PowerOff:    onHosts(poweredOff),
+	story.ShutDown:    eachHost((*world).shutDown),
 	story.KillHost:    onHosts(killed),
 	story.KillAgent:   onHosts(agentKilled),
 	story.FreezeHost:  onHosts(frozen),

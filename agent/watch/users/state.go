@@ -40,6 +40,8 @@ type state struct {
 	Confirmed      bool
 	Owned, Open    usergroup.Set
 	Guard          *v1.UserGuard
+	// Leaves is true once the host has begun to give its groups up. The next process gets a new ticket, as after a boot.
+	Leaves bool `json:",omitempty"`
 
 	// saved has the content of each file.
 	saved map[string]string
@@ -47,7 +49,7 @@ type state struct {
 
 // load returns the stored state. Without one, any user may have a process here.
 func load(cfg Config) (s state) {
-	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID || s.ofOtherHost(cfg.Node) {
+	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID || s.Leaves || s.ofOtherHost(cfg.Node) {
 		s = state{memory: recall(cfg.DataDir), BootID: cfg.BootID, Ticket: rand.Text(), Open: usergroup.All()}
 	}
 	s.saved = map[string]string{}

@@ -73,9 +73,9 @@ var ErrNotYet = errors.New("it takes no clients")
 // Keeper keeps the users of one mail server.
 type Keeper struct {
 	cfg Config
-	// state is used only by New and follow.
-	state   state
-	changed chan struct{}
+	// state is used only by New and follow, and by Leave once Run has closed ended.
+	state          state
+	changed, ended chan struct{}
 
 	mu     sync.Mutex
 	report *v1.UserReport
@@ -99,7 +99,7 @@ type Keeper struct {
 
 // New reads what the last agent process stored, and makes the first report.
 func New(cfg Config) *Keeper {
-	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), state: load(cfg)}
+	k := &Keeper{cfg: cfg, changed: make(chan struct{}, 1), ended: make(chan struct{}), state: load(cfg)}
 	k.newest, k.hadGuard = k.state.Newest, k.state.HadGuard
 	k.report = &v1.UserReport{Store: cfg.Store, Ticket: k.state.Ticket, Address: cfg.Address, CanFence: cfg.Fence != nil}
 	if cfg.FenceTimeout != 0 {
@@ -173,8 +173,9 @@ func (k *Keeper) own(t *v1.UserTable) *v1.UserHost {
 	return slice.Find(t.GetHosts(), (*v1.UserHost).GetTicket, k.state.Ticket)
 }
 
-// Run works until ctx ends.
+// Run works until ctx ends. It may be called only once.
 func (k *Keeper) Run(ctx context.Context) {
+	defer close(k.ended)
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	looks := []func(context.Context){k.checkGuard, k.testSilent, (&ownTest{Keeper: k}).run, (&links{Keeper: k}).test, k.fence}

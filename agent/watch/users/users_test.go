@@ -29,6 +29,7 @@ type host struct {
 	closed       error
 	disconnected []string
 	admitted     []string
+	stuck        usergroup.Set
 	noFirewall   error
 	fences       int
 	hangs        bool
@@ -63,8 +64,9 @@ func (h *host) Own(_ context.Context, _ v1.Grouping, groups usergroup.Set) error
 	return nil
 }
 
-func (*host) Release(context.Context, v1.Grouping, usergroup.Set) (usergroup.Set, error) {
-	return usergroup.Set{}, nil
+func (h *host) Release(context.Context, v1.Grouping, usergroup.Set) (open usergroup.Set, _ error) {
+	h.with(func() { open = h.stuck })
+	return open, nil
 }
 
 func (h *host) Guard(context.Context, []string) (guard *v1.UserGuard) {

@@ -32,6 +32,7 @@ var _ interface {
 	watch.Welcomer
 	watch.Listener
 	watch.Noticer
+	watch.Leaver
 } = (*Keeper)(nil)
 
 const defaultPeerPort = 7430

@@ -14,6 +14,7 @@ const (
 	CutMember   Verb = "cut-member"
 	JumpClock   Verb = "jump-clock"
 	PowerOff    Verb = "power-off"
+	ShutDown    Verb = "shut-down"
 	KillHost    Verb = "kill-host"
 	KillAgent   Verb = "kill-agent"
 	FreezeHost  Verb = "freeze-host"
@@ -140,6 +141,7 @@ var (
 		CutMember:   {targets: members, ways: directions},
 		JumpClock:   {targets: members, needs: []string{"by"}},
 		PowerOff:    {targets: hosts, most: 3},
+		ShutDown:    {targets: hosts, most: 1},
 		KillHost:    {targets: hosts, most: 2},
 		KillAgent:   {targets: hosts, most: 2},
 		FreezeHost:  {targets: hosts},
