@@ -98,6 +98,7 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 		t.Fatal("port 25 is open")
 	}
 
+	sh("! apt --yes purge roster; systemctl is-active roster-agent; nft list table inet roster_gate", "Dovecot needs the agent")
 	recipe := "apt() { command apt --yes \"$@\"; }\n"
 	dovecot := manual.Read(t, "../..", "docs/mail-servers/dovecot/shared-files.md").Section(t, "Remove Roster from the config")
 	uninstall := manual.Read(t, "../..", "docs/start/install.md").Section(t, "Uninstall")

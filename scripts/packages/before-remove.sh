@@ -7,6 +7,13 @@ case "$1" in
   remove | 0) ;; # dpkg and rpm
   *) exit 0 ;;
 esac
+# Without the agent, such a Dovecot would refuse all users after a boot, and its peer ports would be open.
+including=$(grep -ERls --include='*.conf' --include='*.ext' '^[^#]*include.*/dovecot-(users|quota).conf' /etc/dovecot | paste -sd ' ')
+if [ -n "$including" ]; then
+  echo "roster: not removed, because Dovecot needs the agent; fix: once no other host opens its mailboxes," \
+    "remove the lines with dovecot-users.conf and dovecot-quota.conf from $including, and reload Dovecot" >&2
+  exit 1
+fi
 [ -d /run/systemd/system ] || exit 0
 systemctl disable --now roster-server.service roster-agent.service roster-render.service roster-verify.service roster-gate.service
 set +e # nothing below may prevent the removal
@@ -30,11 +37,6 @@ for file in /etc/nftables.conf /etc/sysconfig/nftables.conf; do
     echo "roster: $file closes mail ports at each boot; fix: delete the table roster_gate from it"
   fi
 done
-if grep -Erqs '^[^#]*include.*/dovecot-(users|quota).conf' /etc/dovecot; then
-  echo "roster: Dovecot refuses all users after the next boot; fix: once no other host opens its mailboxes," \
-    "remove the include of dovecot-users.conf from its config, and that of dovecot-quota.conf"
-  echo "roster: until then, only your own firewall protects Dovecot's peer ports, which accept mail without a login"
-fi
 
 # daemons prints the name, driver, unit, software and state of each daemon of the agent.
 daemons() {
