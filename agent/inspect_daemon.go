@@ -65,12 +65,12 @@ func (d inspectedDaemon) Inspect(ctx context.Context) (*filev1.DaemonCheck, erro
 		c.Services = append(c.Services, one)
 	}
 	prober.OnHandshake = nil
+	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID)) // a watcher may take its own ports out
 	for _, kind := range d.Kinds {
 		if kind.Inspect != nil {
 			kind.Inspect(ctx, in, c)
 		}
 	}
-	c.Unlisted = sockets.Unlisted(spec.Services, int(seen.PID))
 	for _, n := range seen.Notices {
 		if !slices.ContainsFunc(c.GetNotices(), func(o *v1.Notice) bool { return proto.Equal(o, n.Notice) }) {
 			c.Notices = append(c.Notices, n.Notice)
