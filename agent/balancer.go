@@ -20,12 +20,15 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	if err != nil {
 		return nil, diagnosis.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}
-	var allow []netip.Prefix
-	for _, text := range a.cfg.Balancer.GetAllow() {
+	return func(ctx context.Context) { balancer.Serve(ctx, l, a.balancers(), a.answer) }, nil
+}
+
+// balancers returns the networks in `balancer.allow`.
+func (a *Agent) balancers() []netip.Prefix {
+	return slice.Map(a.cfg.Balancer.GetAllow(), func(text string) netip.Prefix {
 		network, _ := balancer.Network(text) // the config is valid
-		allow = append(allow, network)
-	}
-	return func(ctx context.Context) { balancer.Serve(ctx, l, allow, a.answer) }, nil
+		return network
+	})
 }
 
 // answer says whether a service gets new clients. It needs no member.

@@ -9,6 +9,7 @@ import (
 	"roster/agent/watch/mailcert"
 	"roster/agent/watch/queue"
 	"roster/agent/watch/sender"
+	"roster/agent/watch/trusted"
 	"roster/agent/watch/users"
 	"roster/agent/watch/versions"
 	filev1 "roster/proto/roster/file/v1"
@@ -21,6 +22,7 @@ var watchers = []watch.Kind{
 	queue.Kind,
 	mailcert.Kind,
 	sender.Kind,
+	trusted.Kind,
 	users.Kind,
 }
 
@@ -46,7 +48,8 @@ func (a *Agent) watchedDaemon(d *filev1.DaemonConfig, spec daemon.Spec, driver d
 func (a *Agent) watchedHost() watch.Host {
 	return watch.Host{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, BootID: bootID(a.cfg), Claims: a.claims, ProbeInterval: a.cfg.ProbeInterval,
-		Fence: a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
+		Balancers: a.balancers(),
+		Fence:     a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
 		ProtectPeerPorts: a.cfg.Peers.ProtectPorts,
 		Callers:          func() []mailserver.Caller { return known.Callers(a.cfg.Daemons) },
 		Held:             a.held, Monitor: a.monitor, AwaitFirstProbes: a.awaitFirstProbes, Ticks: a.ticks, Log: a.log,

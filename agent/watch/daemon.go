@@ -3,6 +3,7 @@ package watch
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -59,6 +60,8 @@ type Host struct {
 	Fence, FenceTest []string
 	FenceTimeout     time.Duration
 	ProtectPeerPorts bool
+	// Balancers are the networks in `balancer.allow`.
+	Balancers []netip.Prefix
 	// Callers returns the MTAs of the host.
 	Callers func() []mailserver.Caller
 

@@ -27,7 +27,7 @@ takes control of them.
 On SIGHUP, the agent reads the config file again. If the file has an error, the agent logs
 the error and keeps the old config.`,
 	}
-	cmd.AddCommand(newAgentCheck(sh), newAgentJoin(sh), newAgentDiscover(sh), newAgentEnable(sh), newAgentGiveBack(sh), newAgentQuotaPolicy(sh))
+	cmd.AddCommand(newAgentCheck(sh), newAgentJoin(sh), newAgentDiscover(sh), newAgentEnable(sh), newAgentGiveBack(sh), newAgentProxyHeader(sh), newAgentQuotaPolicy(sh))
 	addAgentConfigFlag(cmd, &path)
 	logging.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -38,7 +38,9 @@ The command does these steps:
    and starts or stops nothing.
 2. It saves a certificate and the members' addresses in the agent's data folder. Later, the
    agent renews the certificate by itself.
-3. With --start, it starts the agent, as "roster agent enable" does. It then waits until the
+3. With --balancer, it gives Postfix and Dovecot ports for the PROXY header, as "roster agent
+   proxy-header" does. It shows these changes, and asks. In a script, confirm them with --yes.
+4. With --start, it starts the agent, as "roster agent enable" does. It then waits until the
    agent reports to a member, for at most 2 minutes or --timeout.
 
 In a script, give the values for step 1 as flags, such as --storage. Without such flags and
@@ -90,6 +92,9 @@ func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
 		agent.NoteRunningServer(ctx, j.path)
 	}
 	if err := runSetup(ctx, j.sh, plan); err != nil {
+		return err
+	}
+	if err := j.offerHeader(ctx); err != nil {
 		return err
 	}
 	if j.start.wanted {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -77,6 +78,9 @@ func confirmSetup(ctx context.Context, sh *shell, flags *writeFlags, plan agent.
 	sh.printLine("Roster will:")
 	for i, step := range plan.Steps {
 		sh.printProse("  %d. %s", i+1, step.Text)
+		for line := range strings.Lines(step.Shows) {
+			sh.printLine("       %s", strings.TrimSuffix(line, "\n"))
+		}
 	}
 	for _, note := range plan.Notes {
 		sh.printProse("Note: %s", note)

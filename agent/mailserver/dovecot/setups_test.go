@@ -33,8 +33,8 @@ const (
 	inLDAP
 )
 
-// setup is one way to give Dovecot its users.
-type setup struct {
+// userSetup is one way to give Dovecot its users.
+type userSetup struct {
 	name   string
 	source source
 	config string
@@ -43,7 +43,7 @@ type setup struct {
 }
 
 // usualSetups has the ways of Dovecot's manual.
-func usualSetups() []setup {
+func usualSetups() []userSetup {
 	const home23, home24 = "$PWD/store/%d/%n", "$PWD/store/%{user | domain}/%{user | username}"
 	const where24 = " FROM users WHERE name = '%{user}'"
 	fields := ";fields {;uid = 5000;gid = 5000;home = " + home24 + ";}"
@@ -70,7 +70,7 @@ func usualSetups() []setup {
 		"master = yes\nresult_success = continue\n}\n"
 	pam := block("passdb", "pam", "", "")
 	const one, each = "$PWD/example.org/passwd", "$PWD/%d/passwd"
-	return []setup{
+	return []userSetup{
 		{"passwd-file", inFiles, files(one), passes, passes},
 		{"passwd-file for each domain", inFiles, files(each), passes, passes},
 		{"passwd-file, static", inFiles, passwdFile("passdb", one) + static, notTried, passes},
@@ -132,7 +132,7 @@ type site struct {
 	lose, restore func()
 }
 
-func startSite(t *testing.T, s setup) *site {
+func startSite(t *testing.T, s userSetup) *site {
 	d := &site{checkedDovecot: newCheckedDovecot(t), user: ann}
 	config, host := imapAtASocket(), ""
 	switch s.source {
@@ -220,7 +220,7 @@ func tryUsualSetups(t *testing.T) {
 	}
 }
 
-func (d *site) whileLoginsWork(s setup) map[string]result {
+func (d *site) whileLoginsWork(s userSetup) map[string]result {
 	d.session(d.user)
 	d.watch(0, checkpart.Attempt{}) // it finds the store
 	got := d.watch(0, checkpart.Attempt{})
@@ -239,7 +239,7 @@ func (d *site) whileLoginsWork(s setup) map[string]result {
 }
 
 // withoutDatabase returns what the check makes of an outage, and how long it needs to pass after it.
-func (d *site) withoutDatabase(s setup) (verdict string, recovery time.Duration) {
+func (d *site) withoutDatabase(s userSetup) (verdict string, recovery time.Duration) {
 	d.lose()
 	got := d.watch(outage, checkpart.Attempt{})
 	running := d.parts
@@ -333,7 +333,7 @@ func TestAnAgentWithoutRootAsksOnlyWhatDovecotTellsIt(t *testing.T) {
 	files := usualSetups()[0]
 	anyName := block("userdb", "static", "args = uid=5000 gid=5000 allow_all_users=yes", "allow_all_users = yes")
 	for more, want := range map[string]result{"": passes, anyName: notTried} {
-		d := startSite(t, setup{config: files.config + more})
+		d := startSite(t, userSetup{config: files.config + more})
 		d.gives(checkpart.UserLookup, checkpart.Attempt{}, nil)
 		d.expectOfProcess(65534, want)
 		d.mustNotLog(errorLine)
@@ -347,7 +347,7 @@ func TestALockedDatabaseCrashesNoProcessOfDovecot24(t *testing.T) {
 		return
 	}
 	setups := usualSetups()
-	d := startSite(t, setups[slices.IndexFunc(setups, func(s setup) bool { return s.name == "SQL" })])
+	d := startSite(t, setups[slices.IndexFunc(setups, func(s userSetup) bool { return s.name == "SQL" })])
 	d.gives(checkpart.StoreWrite, checkpart.Attempt{}, nil)
 
 	d.cable.held.Lock()

@@ -10,6 +10,7 @@ import (
 	"roster/agent/watch/mailcert"
 	"roster/agent/watch/queue"
 	"roster/agent/watch/sender"
+	"roster/agent/watch/trusted"
 	"roster/agent/watch/users"
 	"roster/agent/watch/versions"
 )
@@ -29,10 +30,12 @@ func TestEachServerHasItsInterfaces(t *testing.T) {
 		"dovecot": {
 			has[mailserver.Completer], has[mailserver.SocketOwner], has[users.Provider], has[users.Inspector], has[mailserver.SecretHolder],
 			has[mailcert.Source], has[mailcert.Reloader], has[mailcert.ReloadGuard], has[versions.ReloadClock],
+			has[trusted.Teller], has[mailserver.HeaderOpener],
 		},
 		"postfix": {
 			has[mailserver.Completer], has[mailserver.Dependent], has[queue.Provider], has[sender.Teller], has[mailserver.SecretHolder],
 			has[mailcert.Source], has[mailcert.Reloader], has[versions.ReloadClock], has[discover.Instances],
+			has[trusted.Teller], has[trusted.PortGuard], has[trusted.Copier], has[mailserver.HeaderOpener],
 		},
 	}
 	for _, home := range Homes() {

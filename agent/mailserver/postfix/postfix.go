@@ -44,6 +44,8 @@ type Server struct {
 	conf func() *postconf.Reader
 	// tables has the answers of lookup tables.
 	tables *hosttool.Answers[bool]
+	// clients has what tables say about the balancers.
+	clients *hosttool.Answers[string]
 	// intake has the mail that it has accepted lately.
 	intake intake
 	// counts runs the quick counts of the queue.
@@ -53,7 +55,7 @@ type Server struct {
 // New returns the server of a daemon.
 func New(d mailserver.Daemon) *Server {
 	conf := func() *postconf.Reader { return postconf.New(folderOf(d.Config), hosttool.With(d.Runner())) }
-	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: hosttool.NewAnswers[bool]()}
+	return &Server{daemon: d, conf: sync.OnceValue(conf), tables: hosttool.NewAnswers[bool](), clients: hosttool.NewAnswers[string]()}
 }
 
 // Queue implements queue.Provider.

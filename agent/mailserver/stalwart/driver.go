@@ -50,11 +50,12 @@ const runner = "stalwart"
 
 // Driver runs one Stalwart.
 type Driver struct {
-	local   *local.Stalwart
-	control *control.Control
-	v016    *v016.Hearing
-	parts   []checkpart.Part
-	unit    unitState
+	local    *local.Stalwart
+	control  *control.Control
+	v016     *v016.Hearing
+	parts    []checkpart.Part
+	unit     unitState
+	relayers relayers
 
 	processes local.PerProcess[processState]
 	// opened is when the driver read its config. triedNewPorts is true once it has replaced a process for that.

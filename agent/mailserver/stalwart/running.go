@@ -8,12 +8,12 @@ import (
 
 	"roster/agent/daemon"
 	"roster/agent/host/procfs"
+	"roster/agent/mailserver/setup"
 	"roster/agent/mailserver/stalwart/acme"
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/control"
 	"roster/agent/mailserver/stalwart/local"
 	"roster/agent/mailserver/stalwart/registry"
-	"roster/agent/mailserver/stalwart/setup"
 	"roster/internal/diagnosis"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"

@@ -1,6 +1,7 @@
 package mailcert
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/x509"
 	"slices"
@@ -103,10 +104,14 @@ func (p pair) fromFile(fault string, now time.Time) *v1.MailCertificate {
 }
 
 func ofLeaf(leaf *x509.Certificate, now time.Time) *v1.MailCertificate {
-	return &v1.MailCertificate{
+	c := &v1.MailCertificate{
 		Names:     slices.Sorted(slices.Values(slice.Map(leaf.DNSNames, strings.ToLower))),
 		BeginTime: timestamppb.New(leaf.NotBefore), EndTime: timestamppb.New(leaf.NotAfter), Validity: validity(leaf, now),
 	}
+	if bytes.Equal(leaf.RawIssuer, leaf.RawSubject) {
+		c.SelfSigned = leaf.Raw
+	}
+	return c
 }
 
 func validity(leaf *x509.Certificate, now time.Time) v1.Validity {

@@ -29,6 +29,7 @@ var defaults = mustParse(`{
 	"x:MtaOutboundStrategy": {"route": {"match": {}, "else": "'mx'"}, "connection": {"match": {}, "else": "'default'"}},
 	"x:MtaRoute": {"@type": "Mx", "name": "", "ipLookupStrategy": "v4ThenV6", "host": "", "port": 25, "protocol": "smtp",
 		"implicitTls": false, "allowInvalidCerts": false, "auth": null},
+	"x:MtaStageRcpt": {"allowRelaying": {"match": {}, "else": "!is_empty(authenticated_as)"}},
 	"x:NetworkListener": {"name": "", "protocol": "smtp", "bind": {}, "useTls": true, "implicitTls": false, "overrideProxyTrustedNetworks": {}},
 	"x:SpamPyzor": {"enable": false, "host": "public.pyzor.org"},
 	"x:SystemSettings": {"defaultHostname": "", "defaultDomainId": null, "defaultCertificateId": null, "proxyTrustedNetworks": {}}
@@ -53,7 +54,7 @@ func mustParse(text string) (all map[string]object) {
 }
 
 func isSingleton(kind string) bool {
-	return slices.Contains(strings.Fields("x:BlobStore x:Coordinator x:Exchange x:Http x:Imap x:InMemoryStore x:Jmap x:MtaOutboundStrategy x:SpamPyzor x:SystemSettings"), kind)
+	return slices.Contains(strings.Fields("x:BlobStore x:Coordinator x:Exchange x:Http x:Imap x:InMemoryStore x:Jmap x:MtaOutboundStrategy x:MtaStageRcpt x:SpamPyzor x:SystemSettings"), kind)
 }
 
 // names returns the names that this process has for the properties of a kind, where they differ from 1.x.

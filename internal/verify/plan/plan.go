@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"roster/internal/mail/service"
+	"roster/internal/mail/trust"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -152,6 +153,11 @@ func usersEndpoints(name string, all []*v1.Endpoint) (chosen []*v1.Endpoint) {
 	}
 	seen := make(map[uint32]bool)
 	for _, e := range all {
+		// Only balancers may use the port with the header that stands beside another one.
+		isDirect := func(other *v1.Endpoint) bool { return other.GetProxyProtocol() == 0 && trust.Alike(e, other) }
+		if e.GetProxyProtocol() != 0 && slices.ContainsFunc(all, isDirect) {
+			continue
+		}
 		if !seen[e.GetPort()] {
 			chosen = append(chosen, e)
 		}

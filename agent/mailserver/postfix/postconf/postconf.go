@@ -64,6 +64,13 @@ func (r *Reader) Services(ctx context.Context) (Services, error) {
 	})
 }
 
+// Entry returns an entry of master.cf as one line, with its variables. It starts a process each time.
+func (r *Reader) Entry(ctx context.Context, s Service) (string, error) {
+	text, err := r.run(ctx, "-M", s.Name+"/"+s.Type)
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	return lines[len(lines)-1], err // as in Find
+}
+
 // Port is a TCP port of Postfix, with the parameters that are in force there.
 type Port struct {
 	// Service is zero if master.cf has no such port. Values are then those of Main.

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"roster/agent/mailserver/setup"
 	"roster/agent/mailserver/stalwart/admin"
 	"roster/agent/mailserver/stalwart/local"
 	"roster/agent/mailserver/stalwart/registry"
-	"roster/agent/mailserver/stalwart/setup"
 )
 
 // A process reads its trusted proxies only at its start. This entry of a lookup list has the time at which

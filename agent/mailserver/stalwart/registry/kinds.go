@@ -29,6 +29,7 @@ const (
 	OutboundStrategy   Kind = "x:MtaOutboundStrategy"
 	Pyzor              Kind = "x:SpamPyzor"
 	QueuedMessage      Kind = "x:QueuedMessage"
+	RecipientStage     Kind = "x:MtaStageRcpt"
 	Route              Kind = "x:MtaRoute"
 	System             Kind = "x:SystemSettings"
 	Task               Kind = "x:Task"
@@ -82,6 +83,7 @@ var schemas = map[Kind]schema{
 	Milter:           {paths: []string{"host"}, former: map[string]string{"host": "hostname"}},
 	OutboundStrategy: {paths: []string{"route/else", "route/match/*/then", "connection/else", "connection/match/*/then"}, isSingleton: true},
 	Pyzor:            {paths: []string{"enable", "host"}, isSingleton: true},
+	RecipientStage:   {paths: []string{"allowRelaying/else", "allowRelaying/match/*/if", "allowRelaying/match/*/then"}, isSingleton: true},
 	Route: {
 		paths:  []string{"name", "@Mx/ipLookupStrategy", "@Relay/host", "@Relay/port"},
 		former: map[string]string{"host": "address"},

@@ -9,8 +9,8 @@ import (
 	"roster/agent/config"
 	"roster/agent/host/formerunit"
 	"roster/agent/host/hosttool"
+	"roster/agent/mailserver/setup"
 	"roster/agent/mailserver/stalwart"
-	"roster/agent/mailserver/stalwart/setup"
 )
 
 // undoByHand names the settings that stalwart.Leave undoes.

@@ -18,9 +18,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/agent/config"
+	"roster/agent/mailserver/setup"
 	"roster/agent/mailserver/stalwart"
 	"roster/agent/mailserver/stalwart/admin"
-	"roster/agent/mailserver/stalwart/setup"
 	"roster/internal/diagnosis"
 	"roster/internal/thishost"
 	filev1 "roster/proto/roster/file/v1"

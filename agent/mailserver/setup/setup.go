@@ -1,6 +1,6 @@
-// Package setup describes changes to a host and its Stalwart, so that the operator can read them before
-// they are made. Package takeover makes the plans, and the command line shows and runs them. It must not
-// know either.
+// Package setup describes changes to a host and its mail servers, so that the operator can read them before
+// they are made. The packages takeover and proxyheader make the plans, and the command line shows and runs
+// them. It must know none of these.
 package setup
 
 import "context"
@@ -19,12 +19,14 @@ type Plan struct {
 // Step is one change. Its text begins with a verb.
 type Step struct {
 	Text string
-	Do   func(context.Context) error
+	// Shows has the lines that the step writes. It may be empty.
+	Shows string
+	Do    func(context.Context) error
 }
 
 // Add appends a step.
 func (p *Plan) Add(text string, do func(context.Context) error) {
-	p.Steps = append(p.Steps, Step{text, do})
+	p.Steps = append(p.Steps, Step{Text: text, Do: do})
 }
 
 // Join has the flags of `roster agent join` that concern a running Stalwart.

@@ -1,0 +1,152 @@
+package postfix
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"roster/agent/mailserver"
+	"roster/agent/mailserver/postfix/postconf"
+	"roster/agent/mailserver/setup"
+	"roster/internal/diagnosis"
+	v1 "roster/proto/roster/v1"
+)
+
+// The entries for the ports with the PROXY header stand between these lines of master.cf.
+const (
+	blockBegins = "# BEGIN roster agent proxy-header. That command replaces these entries.\n"
+	blockEnds   = "# END roster agent proxy-header\n"
+)
+
+var (
+	headerBlock = regexp.MustCompile(`(?s)` + regexp.QuoteMeta(blockBegins) + `.*?` + regexp.QuoteMeta(blockEnds))
+	entryPort   = regexp.MustCompile(`(?m)^(?:\S*:)?(\d+)\s+inet\s`)
+	// lockedCache matches a cache of postscreen that only one process can open.
+	lockedCache = regexp.MustCompile(`^(btree|hash|lmdb|dbm|sdbm):`)
+)
+
+// PlanHeader implements mailserver.HeaderOpener. Each new port is a copy of the entry that it stands for.
+func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (change mailserver.HeaderChange, _ error) {
+	change.Version = v1.ProxyProtocol_PROXY_PROTOCOL_V1 // nginx sends no other
+	path := s.masterFile()
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return change, err
+	}
+	var entries []string
+	var ports []uint32
+	for _, p := range wish.Ports {
+		entry, err := s.headerEntry(ctx, p)
+		if err != nil {
+			return change, err
+		}
+		if !slices.Contains(entries, entry) {
+			entries, ports = append(entries, entry), append(ports, p.Number)
+		}
+	}
+	if change.Guard, err = s.firewall().plan(ctx, ports, wish.Balancers, len(s.UnguardedPorts(ctx)) > 0); err != nil {
+		return change, err
+	}
+	block := blockBegins + strings.Join(entries, "") + blockEnds
+	if next := withBlock(string(old), block); next != string(old) {
+		change.Edits = []setup.Step{{Text: "Write into " + path + ":", Shows: block, Do: func(ctx context.Context) error {
+			return setup.WriteChecked([]setup.File{{Path: path, Text: next}}, func() error {
+				_, err := s.conf().Services(ctx)
+				return err
+			})
+		}}}
+	}
+	change.Reload = setup.Step{Text: "Reload Postfix. Its sessions continue.", Do: func(ctx context.Context) error {
+		return s.daemon.Runner().Run(ctx, []string{"postfix", "-c", s.conf().Folder(), "reload"})
+	}}
+	return change, nil
+}
+
+func (s *Server) masterFile() string { return s.conf().Folder() + "/master.cf" }
+
+// withBlock returns the text of master.cf with a new block in place of the old one.
+func withBlock(text, block string) string {
+	if headerBlock.MatchString(text) {
+		return headerBlock.ReplaceAllLiteralString(text, block)
+	}
+	return strings.TrimRight(text, "\n") + "\n" + block
+}
+
+// headerEntry returns the lines of master.cf for one port with the header.
+func (s *Server) headerEntry(ctx context.Context, p mailserver.HeaderPort) (string, error) {
+	port, err := s.conf().At(ctx, p.For.GetHost(), p.For.GetPort())
+	if err != nil {
+		return "", err
+	}
+	if port.Program != "smtpd" && port.Program != "postscreen" {
+		return "", fmt.Errorf("%s has no smtpd or postscreen at port %d\n  fix: correct the endpoint in the agent's config", s.masterFile(), p.For.GetPort())
+	}
+	line, err := s.conf().Entry(ctx, port.Service)
+	if err != nil {
+		return "", err
+	}
+	return copyEntry(line, port, p.Number), nil
+}
+
+// copyEntry returns an entry of master.cf at another port, where it expects the header. A later option overrides an earlier one.
+func copyEntry(line string, port postconf.Port, number uint32) string {
+	host := port.Name[:strings.LastIndex(port.Name, ":")+1]
+	options := []string{port.Program + "_upstream_proxy_protocol=haproxy"}
+	if !slices.Contains(port.List("inet_protocols"), "all") {
+		options = append(options, "inet_protocols=all") // or it refuses the header of a client with the other family
+	}
+	if cache := port.Values["postscreen_cache_map"]; port.Program == "postscreen" && lockedCache.MatchString(cache) {
+		options = append(options, fmt.Sprintf("postscreen_cache_map=%s_%d", cache, number))
+	}
+	entry := fmt.Sprint(host, number, strings.TrimPrefix(strings.TrimSpace(line), port.Name))
+	for _, option := range options {
+		entry += " -o " + option
+	}
+	return strings.ReplaceAll(entry, " -o ", "\n  -o ") + "\n"
+}
+
+// StaleCopy implements trusted.Copier. Other questions to Postfix report a config that cannot be read.
+func (s *Server) StaleCopy(ctx context.Context) error {
+	copies := s.headerPorts()
+	for _, e := range s.daemon.Spec.Endpoints(nil) {
+		number := mailserver.HeaderPortFor(e.GetPort())
+		if e.GetProxyProtocol() != 0 || !slices.Contains(copies, number) {
+			continue
+		}
+		original, err := s.conf().At(ctx, e.GetHost(), e.GetPort())
+		copied, errOfCopy := s.conf().At(ctx, e.GetHost(), number)
+		if err == nil && errOfCopy == nil && !sameEntry(original.Service, copied.Service) {
+			return diagnosis.Errorf("in master.cf, port %d differs from its copy %d, which the balancers use; fix: run `roster agent proxy-header`", e.GetPort(), number)
+		}
+	}
+	return nil
+}
+
+// sameEntry reports whether two entries are equal, apart from what copyEntry changes.
+func sameEntry(a, b postconf.Service) bool {
+	own := func(s postconf.Service) postconf.Values {
+		options := maps.Clone(s.Options)
+		for _, name := range []string{s.Program + "_upstream_proxy_protocol", "inet_protocols", "postscreen_cache_map"} {
+			delete(options, name)
+		}
+		return options
+	}
+	return a.Program == b.Program && a.ProcessLimit == b.ProcessLimit && maps.Equal(own(a), own(b))
+}
+
+// headerPorts returns the ports that PlanHeader has written into master.cf.
+func (s *Server) headerPorts() (ports []uint32) {
+	text, _ := os.ReadFile(s.masterFile()) // the other questions to Postfix report the error
+	for _, found := range entryPort.FindAllSubmatch(headerBlock.Find(text), -1) {
+		if port, err := strconv.ParseUint(string(found[1]), 10, 16); err == nil {
+			ports = append(ports, uint32(port))
+		}
+	}
+	slices.Sort(ports)
+	return slices.Compact(ports)
+}
