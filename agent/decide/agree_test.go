@@ -64,7 +64,7 @@ func agentAnswer(n *v1.Node, rule *whatif.Traffic, now time.Time) Answer {
 
 // inFile returns the nodes in the lines of a rendered file that match a pattern.
 func inFile(t *rapid.T, format render.Format, traffic *v1.Traffic, pattern string) []string {
-	file, err := format(traffic, render.Options{})
+	file, err := format(traffic, render.Options{AllowOneAddress: true})
 	if err != nil && slices.ContainsFunc(traffic.GetBackends()[0].GetServers(), (*v1.BackendServer).GetAssigned) {
 		t.Fatal(err)
 	}

@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -35,9 +33,7 @@ The command does these steps:
 2. It writes the balancer's config. It keeps your old config file as NAME.before-roster.
 3. It starts the systemd unit roster-render, which updates the config from now on.
 
-FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.
-If you give --https-cert for HAProxy, the command adds --node-tls. To prevent that, give
---node-tls=false.`,
+FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.`,
 		Example: "  roster endpoint enable haproxy roster-viewer-… -- --https-cert /etc/haproxy/site.pem",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -71,21 +67,13 @@ func enableFlags(sh *shell, program string, own []string) (*renderer, []string, 
 	if balancerFlags[program] == nil {
 		return nil, nil, exit.Usagef("%q is not a supported balancer\n  fix: write haproxy or nginx", program)
 	}
-	flags := slices.Concat([]string{"--format", program, "--name", shortHostName()}, balancerFlags[program])
-	hasBind := slices.ContainsFunc(own, func(flag string) bool { return strings.HasPrefix(flag, "--bind") })
-	if addresses, _ := os.ReadFile("/proc/net/if_inet6"); !hasBind && len(addresses) > 0 {
-		flags = append(flags, "--bind", "0.0.0.0,::")
-	}
-	flags = append(flags, own...)
+	flags := slices.Concat([]string{"--format", program, "--name", shortHostName()}, balancerFlags[program], own)
 	r, cmd := newRenderer(sh)
 	if err := cmd.Flags().Parse(flags); err != nil {
 		return nil, nil, fmt.Errorf("%w\n  fix: `roster endpoint render --help` lists the flags", err)
 	}
 	if rest := cmd.Flags().Args(); len(rest) > 0 {
 		return nil, nil, exit.Usagef("%q is not a flag\n  fix: `roster endpoint render --help` lists the flags", rest[0])
-	}
-	if r.name == "haproxy" && r.options.HTTPSCert != "" && !cmd.Flags().Changed("node-tls") {
-		flags, r.useNodeTLS = append(flags, "--node-tls"), true
 	}
 	if err := renderUnit.checkFlags(flags); err != nil {
 		return nil, nil, fmt.Errorf("%w\n  fix: put the command into a script, and name that", err)

@@ -28,8 +28,7 @@ type renderer struct {
 	name, templateFile string
 	ports              []string
 	stale, watch       bool
-	useNodeTLS         bool
-	nodeTLS            render.NodeTLS
+	trials             render.Trials
 	options            render.Options
 	keeper             render.Keeper
 	reporter           render.Reporter
@@ -61,6 +60,9 @@ In a balancer's config, each service has a backend with the service's name, at i
 If the nodes also offer implicit TLS, the service has a second backend, such as imap-tls. The
 balancer offers LMTP and outbound SMTP only if you give them a port with --port.
 
+The command refuses a port that would be unsafe, and names the fix. If the file of --out has
+such a port already, the port stays, and "roster status" is not OK.
+
 To keep a file current, give --out and --watch. The command then runs until you stop it. Each
 time the config changes, it does these steps:
 
@@ -88,11 +90,13 @@ While no member answers, the file stays as it is. See docs/operate/traffic.md.`,
 	f := cmd.Flags()
 	f.StringVar(&r.name, "format", "", "`format` of the file: "+strings.Join(render.Names(), ", "))
 	f.StringVar(&r.templateFile, "template", "", "your own template `file`, instead of a format")
-	f.StringSliceVar(&r.options.Bind, "bind", nil, "IP `address` at which the balancer listens; repeat the flag for more (default 0.0.0.0)")
+	f.StringSliceVar(&r.options.Bind, "bind", nil, "IP `address` at which the balancer listens; repeat the flag for more (default: all IPv4 and IPv6 addresses)")
 	f.StringSliceVar(&r.ports, "port", nil, "the balancer's port for a backend, as `NAME=PORT`, such as imap-tls=1993; port 0 leaves the backend out")
 	f.StringVar(&r.options.Region, "region", "", "prefer the nodes of this `region`; clients go to other regions only if this one has no node for them")
 	f.StringVar(&r.options.HTTPSCert, "https-cert", "", "`file` with a certificate and its key, with which the balancer serves JMAP, WebDAV and Exchange")
-	f.BoolVar(&r.useNodeTLS, "node-tls", false, "with --https-cert, let HAProxy use TLS to the nodes, as soon as it can verify their certificates")
+	f.Bool("node-tls", false, "has no effect, since the balancer always uses TLS to the nodes")
+	f.BoolVar(&r.options.AllowOneAddress, "allow-one-address", false, "also offer mail ports without the PROXY header, although one client can then slow or lock out all others")
+	f.BoolVar(&r.options.AllowPlainPasswords, "allow-plain-passwords", false, "pass the passwords of web clients without TLS: at port 80, or with --https-cert to the nodes")
 	f.BoolVar(&r.options.ACMEHTTP, "acme-http", false, "let HAProxy pass ACME challenges (HTTP-01) from its port 80 to the nodes")
 	f.BoolVar(&r.options.Fragment, "fragment", false, "write only a part of a config, which HAProxy reads after your own config file")
 	f.StringVar(&r.options.Socket, "socket", "", "give HAProxy a stats socket at this `path`, so that Roster can confirm reloads, and end the sessions of nodes that are down")
@@ -167,7 +171,6 @@ func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)
 	fault(r.options.Socket != "" && !isPlainPath(r.options.Socket), "--socket %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.Socket)
 	fault(r.options.Fragment && r.name != "haproxy", "--fragment is for --format haproxy; fix: remove it")
 	fault(r.options.ACMEHTTP && r.name != "haproxy", "--acme-http is for --format haproxy; fix: remove it")
-	fault(r.useNodeTLS && (r.name != "haproxy" || r.options.HTTPSCert == ""), "--node-tls is for --format haproxy with --https-cert; fix: remove it")
 	fault(r.reporter.Name != "" && identity.ValidateName(r.reporter.Name) != nil, "--name %q is not a name; fix: use letters, digits and -", r.reporter.Name)
 }
 
@@ -179,7 +182,9 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 		return err
 	}
 	for _, note := range file.Notes {
-		say(r.sh.err, "note: %s", note.Text)
+		if note.Kind != render.Refused { // the error has it
+			say(r.sh.err, "note: %s", note.Text)
+		}
 	}
 	if r.keeper.Target.Path == "" {
 		_, err := r.sh.out.Write(file.Text)
@@ -191,22 +196,23 @@ func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) err
 	}
 	switch {
 	case err != nil:
+		return err
 	case result.Changed:
 		r.sh.printLine("Wrote %s.", r.keeper.Target.Path)
 	default:
 		r.sh.printLine("%s is current.", r.keeper.Target.Path)
 	}
-	return err
+	return file.Refusal()
 }
 
 // chosen returns the renderer that the flags ask for.
 func (r *renderer) chosen() render.Renderer {
-	chosen := render.Renderer{
-		Format: r.format, Options: r.options, Path: r.keeper.Target.Path,
+	options := r.options
+	if path, err := filepath.Abs(r.keeper.Target.Path); err == nil && r.keeper.Target.Path != "" && isPlainPath(path) {
+		options.PinFolder = path + ".nodes"
+	}
+	return render.Renderer{
+		Format: r.format, Options: options, Path: r.keeper.Target.Path, Trials: &r.trials,
 		Stale: r.stale, Limit: r.sh.connect.Call,
 	}
-	if r.useNodeTLS {
-		chosen.NodeTLS = &r.nodeTLS
-	}
-	return chosen
 }

@@ -48,7 +48,7 @@ func TestAThousandSessionsMakeThePoolGrowAndItShrinksAfterThem(t *testing.T) {
 	c.Populate(nodes...)
 	c.CLI("topology", "apply", "-f", c.File("elastic.yaml", elastic), "--yes").OK(t)
 	before := readyNodes(c.Settled(bound, "elastic"))
-	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, "--bind", netns.Hub)
+	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub)
 	proxy.Await("imap", before["imap"]...)
 	proxy.Await("jmap", before["jmap"]...)
 	stopOperations := operate(t)

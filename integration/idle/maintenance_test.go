@@ -65,7 +65,7 @@ func TestOneCommandUpgradesAndRebootsFiveHosts(t *testing.T) {
 	s.sh("mail-3", "systemctl start roster-server")
 	s.until("the member is back", healthy)
 
-	proxy := haproxy.Follow(t, s.background, haproxy.AsRendered, "--bind", netns.Hub)
+	proxy := haproxy.Follow(t, s.background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub)
 	proxy.Await("imap", s.ids...)
 	proxy.Await("smtp-inbound", s.ids...)
 	proxy.AwaitFullWeight("imap", s.ids...)

@@ -40,7 +40,7 @@ func throughBalancer() (string, error) { return public, nil }
 func startHAProxy(t *testing.T, s *site.Site) func() (string, error) {
 	status, err := s.Status()
 	must(t, err)
-	proxy, serving := haproxy.Follow(t, s.Background, haproxy.AsRendered, "--bind", netns.Hub), status.Services["imap"].Nodes
+	proxy, serving := haproxy.Follow(t, s.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub), status.Services["imap"].Nodes
 	proxy.Await("imap", serving...)
 	proxy.AwaitFullWeight("imap", serving...)
 	return throughBalancer
@@ -49,7 +49,7 @@ func startHAProxy(t *testing.T, s *site.Site) func() (string, error) {
 func startNginx(t *testing.T, s *site.Site) func() (string, error) {
 	file := filepath.Join(s.Dir, "nginx.conf")
 	nginx := fmt.Sprintf("nginx -e %s -g 'pid %s;' -c ", filepath.Join(s.Dir, "nginx.log"), filepath.Join(s.Dir, "nginx.pid"))
-	s.Background("render", "endpoint", "render", "--format", "nginx", "--bind", netns.Hub,
+	s.Background("render", "endpoint", "render", "--format", "nginx", "--bind", netns.Hub, haproxy.NoHeader,
 		"--out", file, "--watch", "--check", nginx+"{file} -t", "--reload", nginx+file+" -s reload || "+nginx+file)
 	cluster.Until(t, bound, "nginx serves", func() error { return testmail.Visit(public, "ann") })
 	return throughBalancer

@@ -30,7 +30,8 @@ type followers struct {
 
 func startFollowers(s *fixture) *followers {
 	f := &followers{fixture: s, rendered: filepath.Join(s.Dir, "nginx.conf")}
-	f.renderer = s.Background("renderer", "endpoint", "render", "--watch", "--format", "nginx", "--out", f.rendered)
+	f.renderer = s.Background("renderer", "endpoint", "render", "--watch", "--format", "nginx", "--out", f.rendered,
+		"--allow-one-address", "--allow-plain-passwords")
 	f.verifier = s.Background("verifier", "verify", "--watch", "--name", "office", "--interval", "1s", "--patience", "1s",
 		"--user", "probe@example.org", "--password-file", s.File("password", "test-word"))
 

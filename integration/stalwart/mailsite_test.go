@@ -186,7 +186,8 @@ func (s *mailSite) settle(model string) *cluster.Status {
 		render := func(name string, args ...string) *cluster.Process {
 			return s.BackgroundOf(cmp.Or(thisBuild, cluster.Binary(s.t)), name, args...)
 		}
-		s.proxy = haproxy.Follow(s.t, render, s.retries, "--bind", netns.Hub, "--port", backend("jmap")+"=8080,"+backend("webdav")+"=8081")
+		s.proxy = haproxy.Follow(s.t, render, s.retries, haproxy.NoHeader, "--allow-plain-passwords", "--bind", netns.Hub,
+			"--port", backend("jmap")+"=8080,"+backend("webdav")+"=8081")
 	}
 	for service := range ports {
 		s.proxy.Await(backend(service), status.Services[service].Nodes...)

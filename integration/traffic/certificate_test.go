@@ -61,7 +61,7 @@ func TestCertificatesOfDovecotAndPostfixExpireAndAreRenewed(t *testing.T) {
 		nodes = append(nodes, renewal.Node{ID: id, Address: s.add("a", usual, s.withTLS(dir)).host.Address, Dir: dir})
 	}
 	s.apply("tls", "{name: all, services: [imap, smtp-inbound], count: 2}")
-	proxy := haproxy.Follow(t, s.Background, haproxy.AsRendered, "--bind", netns.Hub)
+	proxy := haproxy.Follow(t, s.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub)
 	renewal.Site{
 		Cluster: s.Cluster, First: nodes[0], Second: nodes[1], Spare: nodes[2], Daemons: []string{"dovecot", "postfix"},
 		Idle: loginWithTLS(t, nodes[0].Address+":143"),

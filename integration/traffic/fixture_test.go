@@ -27,6 +27,8 @@ const (
 	// checkEvery is the interval of Dovecot's login check.
 	checkEvery = 5 * time.Second
 	imapFront  = netns.Hub + ":143"
+	// plainToNodes is a flag for the renderer, since the web servers of these nodes have no TLS.
+	plainToNodes = "--allow-plain-passwords"
 )
 
 // fixture is a cluster whose nodes are added one by one. Its balancer is at netns.Hub.

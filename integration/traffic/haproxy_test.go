@@ -36,7 +36,7 @@ func TestHAProxyLeavesOutADovecotWithoutItsStore(t *testing.T) {
 	}
 	first, sick, _ := s.add("a"), s.add("a"), s.add("a")
 	s.apply("unified", "{name: all, services: [imap], all: true}")
-	proxy := haproxy.Follow(t, s.Background, haproxy.NoRetries, "--bind", netns.Hub)
+	proxy := haproxy.Follow(t, s.Background, haproxy.NoRetries, haproxy.NoHeader, "--bind", netns.Hub)
 	proxy.Await("imap", "mail-1", "mail-2", "mail-3")
 	work := repeat(t, time.Second/20, useIMAP)
 
@@ -95,7 +95,7 @@ func TestHAProxyPrefersItsRegionAndEndsTheSessionsOfADeadNode(t *testing.T) {
 	}
 	_, near := s.add("a"), s.add("b")
 	s.apply("unified", "{name: all, services: [imap, smtp-inbound, jmap, webdav], all: true}")
-	proxy := haproxy.Follow(t, s.Background, haproxy.AsRendered, "--bind", netns.Hub, "--region", "b", "--https-cert", s.httpsCert())
+	proxy := haproxy.Follow(t, s.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub, "--region", "b", "--https-cert", s.httpsCert(), plainToNodes)
 	for _, service := range []string{"imap", "smtp-inbound", "jmap", "webdav"} {
 		proxy.Await(service, "mail-1", "mail-2")
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/haproxy"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/testmail"
@@ -69,7 +70,7 @@ func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T
 	file := filepath.Join(s.Dir, "nginx.conf")
 	nginx := fmt.Sprintf("nginx -e %s -g 'pid %s;' -c ", filepath.Join(s.Dir, "nginx.log"), filepath.Join(s.Dir, "nginx.pid"))
 	render := s.Background("render", "endpoint", "render", "--format", "nginx", "--bind", netns.Hub, "--https-cert", s.httpsCert(),
-		"--out", file, "--watch", "--check", nginx+"{file} -t", "--reload", nginx+file+" -s reload || "+nginx+file)
+		haproxy.NoHeader, plainToNodes, "--out", file, "--watch", "--check", nginx+"{file} -t", "--reload", nginx+file+" -s reload || "+nginx+file)
 	cluster.Until(t, bound, "nginx serves", func() error { return useAll(t.Context()) })
 
 	work := repeat(t, time.Second/4, useAll)

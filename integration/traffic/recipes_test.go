@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"roster/integration/rig/cluster"
+	"roster/integration/rig/haproxy"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
@@ -65,7 +66,7 @@ func (s *fixture) bootBalancer(root string) balancerHost {
 // enable runs commands that end with `roster endpoint enable`, and returns their output.
 func (lb balancerHost) enable(commands, name string) string {
 	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
-	return lb.Run("sh", "-ec", strings.Replace(commands, "TOKEN", token, 1)+" --name "+name)
+	return lb.Run("sh", "-ec", strings.Replace(commands, "TOKEN", token, 1)+" --name "+name+" "+haproxy.NoHeader+" "+plainToNodes)
 }
 
 // Debian 13 has HAProxy 3.0. One host gets Roster's whole file, and the other keeps its own.

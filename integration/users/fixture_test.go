@@ -112,7 +112,7 @@ func (s *fixture) apply(users string) {
 // balance starts HAProxy with the rendered config.
 func (s *fixture) balance() {
 	s.t.Helper()
-	s.proxy = haproxy.Follow(s.t, s.Background, haproxy.AsRendered, "--bind", netns.Hub, "--port", "lmtp=24")
+	s.proxy = haproxy.Follow(s.t, s.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub, "--port", "lmtp=24")
 	s.proxy.Await("imap", names(s.nodes)...)
 	s.proxy.Await("lmtp", names(s.nodes)...)
 }

@@ -53,7 +53,7 @@ func (w *world) reportBalancer(api *client.Client) {
 		w.locked(func() { unusable.Observe(latest, w.serversOf(latest), time.Now()) })
 	})
 	reporter := render.Reporter{Name: "lb-2"}
-	options := render.Options{Ports: w.balancerPorts(), Socket: render.DefaultSocket}
+	options := render.Options{Ports: w.balancerPorts(), Socket: render.DefaultSocket, AllowOneAddress: true, AllowPlainPasswords: true}
 	r := render.Renderer{Format: render.Named(string(judge.HAProxy)), Options: options, Limit: limitCall}
 	r.Watch(w.ctx, api, func(file render.File, err error) {
 		if err != nil {

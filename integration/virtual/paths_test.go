@@ -151,7 +151,7 @@ func (w *world) balancerPorts() map[string]uint16 {
 func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
 	ports := w.balancerPorts()
 	delete(ports, "imap") // one backend has its usual port
-	r := render.Renderer{Format: render.Named(string(path)), Options: render.Options{Ports: ports}, Limit: limitCall}
+	r := render.Renderer{Format: render.Named(string(path)), Options: render.Options{Ports: ports, AllowOneAddress: true, AllowPlainPasswords: true}, Limit: limitCall}
 	r.Watch(w.ctx, api, func(rendered render.File, err error) {
 		w.locked(func() {
 			if err == nil {

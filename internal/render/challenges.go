@@ -73,7 +73,7 @@ func (c *Config) addHTTPChallenges(in *v1.Traffic, o Options, can abilities) err
 	}
 	if b := challengeBackend(httpChallengePort, candidates, either, o, can); b != nil {
 		b.HTTP = true
-		c.challenges.HTTP = &Listener{Port: httpChallengePort, Addresses: o.addresses(httpChallengePort), Backend: b}
+		c.challenges.HTTP = &Listener{Port: httpChallengePort, Addresses: o.addresses(httpChallengePort, true), Backend: b}
 	}
 	return nil
 }
@@ -81,8 +81,8 @@ func (c *Config) addHTTPChallenges(in *v1.Traffic, o Options, can abilities) err
 // challengeBackend returns the servers of the first candidate that has endpoints of a kind, or nil.
 func challengeBackend(port uint16, candidates []*v1.Backend, kind endpointKind, o Options, can abilities) *Backend {
 	for _, from := range candidates {
-		b := &Backend{Name: fmt.Sprintf("port-%d:acme", port), Service: from.GetService()}
-		new(Config).addServers(b, from.GetServers(), kind, o.Region, can) // the service's own backend has the notes
+		b := &Backend{Name: fmt.Sprintf("port-%d:acme", port), Service: from.GetService(), from: from, kind: kind, isChallenge: true}
+		new(Config).addServers(b, Options{Region: o.Region}, can) // the service's own backend has the notes
 		if len(b.Servers) > 0 {
 			return b
 		}

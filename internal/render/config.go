@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"roster/internal/mail/service"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -31,6 +32,12 @@ type Config struct {
 	unknown []string
 	// challenges is for the built-in template of HAProxy.
 	challenges challenges
+	// holders has the store of each port. guessed has a flag for each port that a template gets by a guess.
+	holders []holder
+	guessed []string
+	risks   []*v1.BalancerRisk
+	// attempts are the endpoints whose trials the config depends on.
+	attempts []attempt
 }
 
 // Listener is one port of the balancer.
@@ -63,12 +70,19 @@ type Backend struct {
 	Greeting string
 	// HasSocket is true if the balancer has a stats socket, through which Roster ends sessions.
 	HasSocket bool
-	// TLSName is the name that the certificates of its servers must have, by the authorities in CAFile. If it
-	// is empty, they need the name in each request.
-	TLSName, CAFile string
 
-	// from has all nodes that can serve it.
+	// from has all nodes that can serve it, and kind says which of their endpoints it takes.
 	from *v1.Backend
+	kind endpointKind
+	// lane and stores are as in holder. storeName is a name for --port that only its store can have, or "".
+	lane, storeName string
+	stores          []string
+	// flag is the name in --port that gave it its port, or "".
+	flag string
+	// isChallenge is true if it gets only the challenges of ACME, which have no secret and need no trust.
+	isChallenge bool
+	// findings count if it has a port.
+	findings []finding
 	// watched is true if a renderer keeps asking the balancer through that socket.
 	watched bool
 	// usualPort is 0 if the service is not for clients.
@@ -86,7 +100,8 @@ func (b *Backend) names() []string { return append([]string{b.Name}, b.aliases..
 
 // AsksHTTP reports whether a check can send an HTTP request to each server.
 func (b *Backend) AsksHTTP() bool {
-	return b.HTTP && (b.TLSName != "" || !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.TLS }))
+	needsClientsName := func(s Server) bool { return s.TLS && s.proof == proof{} }
+	return b.HTTP && !slices.ContainsFunc(b.Servers, needsClientsName)
 }
 
 // abilities says what a balancer can do.
@@ -99,16 +114,15 @@ type abilities struct {
 	hasSocket bool
 	// passesChallenges is true if it can send the challenges of ACME to the nodes.
 	passesChallenges bool
-	// verifiesNodes is true if its check verifies the certificates of the nodes.
-	verifiesNodes bool
 	// needsAddresses is true if it refuses a file with a name that has no address.
 	needsAddresses bool
 	// own is true for an operator's template, which may be for another program.
 	own bool
 }
 
+// newConfig returns a config also beside an error. It then has only its attempts.
 func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
-	c := &Config{HTTPSCert: o.HTTPSCert, Fragment: o.Fragment, Socket: o.Socket, CAFile: cmp.Or(o.Host.CAFile, caFiles[0])}
+	c := &Config{HTTPSCert: o.HTTPSCert, Fragment: o.Fragment, Socket: o.Socket, CAFile: o.Host.caFile()}
 	if can.needsAddresses {
 		c.unknown = o.Host.unknownNames(in)
 	}
@@ -122,34 +136,56 @@ func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 			c.note(MixesUsers, "%s", reasons.Text(reasons.New(reasons.UsersMixed, "store", strconv.QuoteToASCII(from.GetStore()))))
 		}
 	}
-	o.noGuess = o.noGuess && !can.own // a template may use no port at all
-	if err := c.addListeners(o); err != nil {
-		return nil, err
+	c.dropAmbiguousNames()
+	holders := c.findHolders(o)
+	c.keepMixedPorts(holders, o)
+	for _, b := range c.Backends {
+		c.addServers(b, o, can)
+	}
+	if err := c.addListeners(holders, o, can); err != nil {
+		return c, err
+	}
+	c.collectRisks(can)
+	refused := refusal(c.risks)
+	if refused != nil && !o.last.exists { // it could replace the operator's own config, which has those ports
+		return c, refused
 	}
 	c.dropEmptyBackends()
-	if can.own {
-		c.Notes = slices.DeleteFunc(c.Notes, func(n Note) bool { return n.Kind == GuessedPort || n.Kind == PlainHTTP })
-	} else {
+	if !can.own {
 		c.addExchangeFallbacks()
-		c.Backends = slices.DeleteFunc(c.Backends, func(b *Backend) bool {
-			return !slices.ContainsFunc(c.Listeners, func(l *Listener) bool { return slices.Contains(l.backends(), b) })
-		})
+		c.Backends = slices.DeleteFunc(c.Backends, func(b *Backend) bool { return !c.hasPort(b) })
 	}
 	if len(c.Backends) == 0 {
-		fix := "apply a topology, and give the services `endpoints:` in the agents' configs"
-		if len(c.Notes) > 0 {
-			fix = c.Notes[0].Text
-		}
-		return nil, fmt.Errorf("%w\n  fix: %s", ErrNoBackends, fix)
+		return c, cmp.Or(refused, c.noBackends())
 	}
 	c.noteServers(o, can)
-	c.notePlainToNodes(o, can)
 	if can.passesChallenges {
-		if err := c.addChallenges(in, o, can); err != nil {
-			return nil, err
-		}
+		return c, c.addChallenges(in, o, can)
 	}
 	return c, nil
+}
+
+func (c *Config) noBackends() error {
+	fix := "apply a topology, and give the services `endpoints:` in the agents' configs"
+	if len(c.Notes) > 0 {
+		fix = c.Notes[0].Text
+	}
+	return fmt.Errorf("%w\n  fix: %s", ErrNoBackends, fix)
+}
+
+// dropAmbiguousNames takes the name of its store from a backend if another backend has that name.
+func (c *Config) dropAmbiguousNames() {
+	owners := make(map[string]*Backend)
+	for _, b := range c.Backends {
+		for _, name := range b.names() {
+			owners[name] = b
+		}
+	}
+	for _, b := range c.Backends {
+		if owner := owners[b.storeName]; owner != nil && owner != b {
+			b.storeName = ""
+		}
+	}
 }
 
 func (c *Config) note(kind NoteKind, format string, a ...any) {
@@ -158,36 +194,37 @@ func (c *Config) note(kind NoteKind, format string, a ...any) {
 	}
 }
 
+// tlsSuffix ends the names of a backend with implicit TLS.
+const tlsSuffix = "-tls"
+
 // addBackends adds one backend for plain connections and one for implicit TLS, if nodes have
-// such endpoints. A balancer that ends TLS needs only one.
+// such endpoints. A balancer that ends TLS needs only one. They have no servers yet.
 func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 	traits := service.Of(from.GetService())
+	store, storeWord := storeOf(from)
 	for _, kind := range []endpointKind{plain, implicitTLS} {
 		b := &Backend{Service: from.GetService(), HTTP: traits.Web && kind == plain, Long: traits.Long, Greeting: traits.Greeting, HasSocket: o.Socket != "", usualPort: traits.Port}
-		names := append([]string{from.GetName()}, from.GetAliases()...)
-		b.from, b.Sticky = from, traits.Sticky
+		b.from, b.kind, b.Sticky, b.stores = from, kind, traits.Sticky, []string{store}
 		b.watched = b.HasSocket && !o.Once
-		b.main = slices.Contains(names, b.Service)
+		b.main = from.GetName() == b.Service || slices.Contains(from.GetAliases(), b.Service)
+		suffix := ""
 		switch endsTLS := traits.Web && o.HTTPSCert != ""; {
 		case endsTLS && kind == plain:
-			kind, b.usualPort = either, traits.TLSPort
-			b.TLSName, b.CAFile = o.trust.name, c.CAFile
+			b.kind, b.usualPort = either, traits.TLSPort
 		case endsTLS:
 			continue
 		case kind == implicitTLS:
-			b.usualPort = traits.TLSPort
-			for i := range names {
-				names[i] += "-tls"
-			}
+			b.usualPort, suffix = traits.TLSPort, tlsSuffix
 		}
-		b.Name, b.aliases = names[0], names[1:]
-		c.addServers(b, from.GetServers(), kind, o.Region, can)
-		if b.Service == service.Exchange {
-			b.Paths = exchangePaths()
+		b.Name, b.lane = from.GetName()+suffix, b.Service+suffix
+		b.aliases = slice.Map(from.GetAliases(), func(alias string) string { return alias + suffix })
+		if isName(storeWord) {
+			b.storeName = b.Service + "-" + storeWord + suffix
 		}
 		// A backend and its port follow from all nodes that can serve it, so no drain or failure changes them.
-		nodePorts := portsOf(from.GetServers(), b, kind, can)
+		nodePorts := portsOf(b, can)
 		if len(nodePorts) == 0 {
+			c.noteUnusable(b, can)
 			continue
 		}
 		if traits.Trusts {
@@ -196,6 +233,13 @@ func (c *Config) addBackends(from *v1.Backend, o Options, can abilities) {
 			b.followNodes(nodePorts, o.lastPorts)
 		}
 		c.Backends = append(c.Backends, b)
+	}
+}
+
+// noteUnusable says why the balancer can use no endpoint of a backend, if it has any.
+func (c *Config) noteUnusable(b *Backend, can abilities) {
+	for _, s := range b.from.GetServers() {
+		c.endpointsOf(s, b, can)
 	}
 }
 

@@ -53,7 +53,7 @@ func (s *webSite) stalwart(number int, services ...string) *v1.Node {
 func (s *webSite) balance(format string, number int, nodes ...*v1.Node) (host string) {
 	host, dir := fmt.Sprint("127.0.1.", number), s.t.TempDir()
 	o := Options{Bind: []string{host}, Socket: filepath.Join(dir, "socket")}
-	file, err := Named(format)(inputOf(nodes...), o)
+	file, err := Named(format)(inputOf(nodes...), allowing(o))
 	s.must(err)
 	if format == "haproxy" {
 		haproxy.Run(s.t, file.Text, o.Socket)
@@ -159,7 +159,7 @@ func TestNoBalancerCutsAWaitOfActiveSync(t *testing.T) {
 		"haproxy": regexp.MustCompile(`timeout (?:client|server) (\w+)`),
 		"nginx":   regexp.MustCompile(`proxy_(?:read_)?timeout (\w+)`),
 	} {
-		file, err := Named(format)(inputOf(node), Options{})
+		file, err := Named(format)(inputOf(node), allowing(Options{Ports: map[string]uint16{"exchange-tls": 8443}}))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -39,7 +39,7 @@ func TestSessionsEndOnlyOnAHostThatIsSilent(t *testing.T) {
 }
 
 func TestOnlySessionsThatConfirmNoMessageMayEnd(t *testing.T) {
-	file, err := Named("haproxy")(inputOf(nodeOf(1, "", "imap:143", "pop3:110", "smtp-inbound:25")), Options{Socket: DefaultSocket})
+	file, err := Named("haproxy")(inputOf(nodeOf(1, "", "imap:143", "pop3:110", "smtp-inbound:25")), allowing(Options{Socket: DefaultSocket}))
 	if err != nil || len(file.mayEnd) != 1 || file.mayEnd[0] != "imap" {
 		t.Errorf("those of %v may end: %v", file.mayEnd, err)
 	}
@@ -94,7 +94,7 @@ func TestChecksAreRareOnlyWhereAgentsAndTheRendererWatch(t *testing.T) {
 		first, second := nodeOf(1, "", "smtp-inbound:25"), nodeOf(2, "", "smtp-inbound:25")
 		first.Claims.BalancerAddress = port
 		second.Claims.BalancerAddress = c.address
-		file, err := Named("haproxy")(inputOf(first, second), c.options)
+		file, err := Named("haproxy")(inputOf(first, second), allowing(c.options))
 		if err != nil || strings.Contains(string(file.Text), "inter 7500ms") != c.rare {
 			t.Errorf("%s: %v\n%s", name, err, file.Text)
 		}

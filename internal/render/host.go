@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/internal/thishost"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -26,7 +28,13 @@ type Host struct {
 	CAFile string
 	// Unknown reports whether it is certain that a name has no address.
 	Unknown func(name string) bool
+	// Addresses are those from which the host may reach other hosts.
+	Addresses []netip.Addr
+	// HasIPv6 is true if a program can listen for IPv6 clients.
+	HasIPv6 bool
 }
+
+func (h Host) caFile() string { return cmp.Or(h.CAFile, caFiles[0]) }
 
 // ThisHost returns the Host on which this process runs.
 func ThisHost() Host {
@@ -37,6 +45,8 @@ func ThisHost() Host {
 		failure, is := errors.AsType[*net.DNSError](err)
 		return is && failure.IsNotFound
 	}}
+	withIPv6, _ := os.ReadFile("/proc/net/if_inet6") // a kernel without IPv6 lacks this file
+	h.Addresses, h.HasIPv6 = thishost.Addresses(), len(withIPv6) > 0
 	if i := slices.IndexFunc(caFiles, func(path string) bool { _, err := os.Stat(path); return err == nil }); i >= 0 {
 		h.CAFile = caFiles[i]
 	}

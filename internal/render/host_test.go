@@ -20,7 +20,7 @@ func TestNginxGetsNoNameWithoutAnAddress(t *testing.T) {
 		{"haproxy", []string{"two.test"}, true},
 	} {
 		host := Host{Unknown: func(name string) bool { return slices.Contains(c.unknown, name) }}
-		file, err := Named(c.format)(inputOf(one, two), Options{Host: host})
+		file, err := Named(c.format)(inputOf(one, two), allowing(Options{Host: host}))
 		noted := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == NoAddress })
 		if err != nil || strings.Contains(string(file.Text), "two.test:143") != c.hasTwo || noted == c.hasTwo {
 			t.Errorf("%+v: %v\n%s", c, err, file.Text)

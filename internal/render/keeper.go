@@ -47,8 +47,14 @@ type Result struct {
 // Install is like Target.Install. Call it regularly, also while the file stays the same.
 func (k *Keeper) Install(ctx context.Context, file File) (Result, error) {
 	soon := time.Since(k.last) < reloadTakes
+	if err := file.writePins(); err != nil {
+		return Result{}, err
+	}
 	installed, err := k.Target.Install(ctx, file.Text)
 	result := Result{Installed: installed}
+	if err == nil && installed.Changed {
+		file.removeOldPins()
+	}
 	if err != nil || k.Target.Reload == "" {
 		return result, err
 	}

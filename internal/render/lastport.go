@@ -1,12 +1,9 @@
 package render
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -50,33 +47,7 @@ func (b *Backend) followNodes(nodes nodesByPort, last map[string]uint16) {
 	}
 }
 
-// These match the lines of a listener in the files that any release has written in a built-in format.
-var (
-	portLine    = regexp.MustCompile(`^\s+(?:bind|listen) \S+:(\d+)`)
-	backendLine = regexp.MustCompile(`^\s+(?:default_backend|proxy_pass) ([^\s;]+)`)
-)
-
-// portsInConfig returns the port of each backend in a file that a built-in format has written.
-func portsInConfig(text []byte) map[string]uint16 {
-	if !bytes.HasPrefix(text, []byte(firstLine)) {
-		return nil
-	}
-	all := make(map[string]uint16)
-	var port uint64
-	for line := range strings.Lines(string(text)) {
-		if found := portLine.FindStringSubmatch(line); found != nil {
-			var err error
-			if port, err = strconv.ParseUint(found[1], 10, 16); err != nil {
-				port = 0
-			}
-		} else if found := backendLine.FindStringSubmatch(line); found != nil {
-			all[found[1]] = uint16(port)
-		}
-	}
-	return all
-}
-
-// portsInOwnFile is like portsInConfig, for a file from an operator's template, whose syntax is unknown.
+// portsInOwnFile returns the port of each backend in a file from an operator's template, whose syntax is unknown.
 // It lets write try each port that a node has. The text with the fewest new lines shows the last port.
 func portsInOwnFile(last []byte, backends []*Backend, write func(ports map[string]uint16) ([]byte, error)) map[string]uint16 {
 	isOld := make(map[string]bool)

@@ -29,9 +29,9 @@ func portFormats(t *testing.T) map[string]portFormat {
 		t.Fatal(err)
 	}
 	return map[string]portFormat{
-		"haproxy":  {Named("haproxy"), Options{}, "bind 0.0.0.0:"},
-		"fragment": {Named("haproxy"), Options{Fragment: true, Bind: []string{"::"}}, "bind [::]:"},
-		"nginx":    {Named("nginx"), Options{}, "listen 0.0.0.0:"},
+		"haproxy":  {Named("haproxy"), allowing(Options{}), "bind 0.0.0.0:"},
+		"fragment": {Named("haproxy"), allowing(Options{Fragment: true, Bind: []string{"::"}}), "bind [::]:"},
+		"nginx":    {Named("nginx"), allowing(Options{}), "listen 0.0.0.0:"},
 		"template": {own, Options{}, "xmpp at "},
 	}
 }
@@ -85,7 +85,7 @@ func TestThePortOfTheLastFileStaysWhileTheNodesDisagree(t *testing.T) {
 }
 
 func TestTheWarningNamesEachPortWithItsNodes(t *testing.T) {
-	file, err := Named("nginx")(chat("5221", "5222+free", "5222+free"), Options{})
+	file, err := Named("nginx")(chat("5221", "5222+free", "5222+free"), allowing(Options{}))
 	if err != nil || len(file.Notes) != 1 {
 		t.Fatal(file.Notes, err)
 	}
@@ -113,7 +113,7 @@ func TestAPortStaysWhenItsBackendGetsAnotherName(t *testing.T) {
 	}
 	in := inputOf(nodeOf(1, "a", "xmpp:5221"), nodeOf(2, "a", "xmpp:5222"), nodeOf(3, "a", "xmpp:5222"), nodeOf(4, "b", "xmpp:5300"))
 	file, err := Named("haproxy")(in, Options{Last: first.Text})
-	if ports := portsInConfig(file.Text); err != nil || ports["xmpp-pool-a"] != 5221 || ports["xmpp-pool-b"] != 5300 {
+	if ports := readLastFile(file.Text).ports(); err != nil || ports["xmpp-pool-a"] != 5221 || ports["xmpp-pool-b"] != 5300 {
 		t.Error(ports, err)
 	}
 }

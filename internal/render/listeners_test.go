@@ -32,7 +32,7 @@ func finishDrain(c *whatif.Cluster, n *v1.Node) {
 
 func publicPorts(t *testing.T, c *whatif.Cluster, o Options, can abilities) map[uint16]string {
 	t.Helper()
-	config, err := newConfig(c.Traffic(nil).Answer(), o, can)
+	config, err := newConfig(c.Traffic(nil).Answer(), allowing(o), can)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,6 +41,15 @@ func publicPorts(t *testing.T, c *whatif.Cluster, o Options, can abilities) map[
 		names[l.Port] = l.Backend.Name
 	}
 	return names
+}
+
+// optionsFor returns the flags to try for a site. Only a template gets a port by a guess.
+func optionsFor(firstStore, lastStore string, can abilities) []Options {
+	all := []Options{{Ports: map[string]uint16{"imap": 143}}}
+	if hasOneStore := firstStore == lastStore && firstStore != "local"; hasOneStore || can.own {
+		all = append(all, Options{})
+	}
+	return all
 }
 
 func TestNoDrainOrFailureChangesAPublicPort(t *testing.T) {
@@ -73,7 +82,7 @@ func TestNoDrainOrFailureChangesAPublicPort(t *testing.T) {
 				before, after := build(site), build(site)
 				change(after, after.Nodes[i])
 				for _, can := range []abilities{haproxyCan, {needsAddresses: true}, {own: true}} {
-					for _, o := range []Options{{}, {noGuess: true}} {
+					for _, o := range optionsFor(site[0].store, site[len(site)-1].store, can) {
 						if was, is := publicPorts(t, before, o, can), publicPorts(t, after, o, can); !maps.Equal(was, is) {
 							t.Errorf("%v, node %d %s, %+v: from %v to %v", site, i, name, can, was, is)
 						}
@@ -87,7 +96,7 @@ func TestNoDrainOrFailureChangesAPublicPort(t *testing.T) {
 func TestAHostWithoutAnAddressLeavesItsPortToNoOtherStore(t *testing.T) {
 	c := clusterOf(nodeOf(1, "a", "imap:143"), nodeOf(2, "b", "imap:143"))
 	c.Nodes[0].Claims.Services[0].Endpoints[0].Host = "off.test"
-	o := Options{Host: Host{Unknown: func(string) bool { return true }}}
+	o := Options{Host: Host{Unknown: func(string) bool { return true }}, Ports: map[string]uint16{"imap": 143, "imap-b": 10143}}
 	if got := publicPorts(t, c, o, abilities{needsAddresses: true}); !maps.Equal(got, map[uint16]string{10143: "imap-pool-b"}) {
 		t.Error(got)
 	}

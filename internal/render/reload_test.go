@@ -44,7 +44,7 @@ func TestHAProxyDropsNoClientBeforeItHasCheckedItsServers(t *testing.T) {
 		nodes = append(nodes, n)
 	}
 	greet(t, ports[8])
-	file, err := Named("haproxy")(inputOf(nodes...), Options{Fragment: true, Bind: []string{loopback.Host}, Ports: map[string]uint16{"imap": uint16(ports[0])}})
+	file, err := Named("haproxy")(inputOf(nodes...), allowing(Options{Fragment: true, Bind: []string{loopback.Host}, Ports: map[string]uint16{"imap": uint16(ports[0])}}))
 	path := filepath.Join(t.TempDir(), "haproxy.cfg")
 	if err == nil {
 		err = os.WriteFile(path, []byte(strings.ReplaceAll(string(file.Text), "inter 2s downinter 500ms", "inter 24h")), 0o600)

@@ -21,7 +21,7 @@ import (
 
 // Options are the operator's choices.
 type Options struct {
-	// Bind has the IP addresses at which the balancer listens. Empty: all IPv4 addresses.
+	// Bind has the IP addresses at which the balancer listens. Empty: all addresses.
 	Bind []string
 	// Ports overrides the balancer's port, by the name of a backend. 0 means no port.
 	Ports map[string]uint16
@@ -30,6 +30,12 @@ type Options struct {
 	// HTTPSCert is a file with a certificate and its key. With it, the balancer ends TLS for the
 	// services that speak HTTP.
 	HTTPSCert string
+	// AllowOneAddress accepts that a mail server sees the balancer's address for all clients.
+	AllowOneAddress bool
+	// AllowPlainPasswords accepts that the requests of web clients cross a network without TLS.
+	AllowPlainPasswords bool
+	// PinFolder gets the certificates of nodes that sign them themselves. Empty: such nodes cannot be verified.
+	PinFolder string
 	// ACMEHTTP opens port 80 for the HTTP-01 challenges of the nodes.
 	ACMEHTTP bool
 	// Domain is the mail domain that gets DNS records.
@@ -44,13 +50,12 @@ type Options struct {
 	// Last is the file that the new one replaces. It may be empty.
 	Last []byte
 
-	// trust is the result of Renderer.NodeTLS.
-	trust nodeTrust
+	// last is what Last says.
+	last lastFile
 	// lastPorts has the ports in Last, by the name of a backend.
 	lastPorts map[string]uint16
-	// noGuess leaves out a backend whose usual port is taken. A guessed port could later lead to
-	// another store.
-	noGuess bool
+	// outcomes has the results of Renderer.Trials, by address. It is nil if nothing is tried.
+	outcomes map[string]outcome
 }
 
 // File is a rendered file.
@@ -58,6 +63,14 @@ type File struct {
 	Text []byte
 	// Notes name what was left out or guessed, each with its fix.
 	Notes []Note
+	// Risks are the unsafe parts that the file keeps or leaves out.
+	Risks []*v1.BalancerRisk
+
+	// attempts are as in Config. A format also returns them beside an error.
+	attempts []attempt
+	// pins has the files in pinFolder that the text names.
+	pins      map[string][]byte
+	pinFolder string
 
 	// socket is empty unless the file is for an HAProxy that Roster can ask. version is the name of
 	// a backend that only this file has. checked has the backends with a check of HAProxy's own, and
@@ -82,14 +95,12 @@ type NoteKind uint8
 const (
 	// BadText means that a node sent a name or an address that no config can hold.
 	BadText NoteKind = iota + 1
-	// GuessedPort means that two backends wanted one port, so that one got another, or none.
-	GuessedPort
+	// NoPort means that two backends wanted one port, so that one got none.
+	NoPort
 	// NoAgentPort means that nodes cannot tell the balancer of their drains.
 	NoAgentPort
 	// WrongHeader means that the balancer cannot send the PROXY header that a node needs.
 	WrongHeader
-	// PlainHTTP means that web clients have no TLS.
-	PlainHTTP
 	// NoSuchBackend means that Options.Ports names a backend that does not exist now.
 	NoSuchBackend
 	// NoSuchRegion means that no node is in Options.Region.
@@ -102,8 +113,10 @@ const (
 	MixesUsers
 	// DifferentPorts means that the nodes of a service disagree about the port that the balancer takes from them.
 	DifferentPorts
-	// PlainToNodes means that the balancer ends the TLS of web clients, and uses none to the nodes.
-	PlainToNodes
+	// Kept means that the file has an unsafe part, because the last file had it.
+	Kept
+	// Refused means that the file leaves an unsafe part out.
+	Refused
 )
 
 // Format makes a file from the backends of a cluster.
@@ -112,7 +125,7 @@ type Format func(*v1.Traffic, Options) (File, error)
 //go:embed *.tmpl
 var templates embed.FS
 
-var haproxyAbilities = abilities{asksAgents: true, anyHeader: true, hasSocket: true, passesChallenges: true, verifiesNodes: true}
+var haproxyAbilities = abilities{asksAgents: true, anyHeader: true, hasSocket: true, passesChallenges: true}
 
 // formats has the formats that are built in.
 var formats = map[string]Format{
@@ -130,7 +143,7 @@ func Named(name string) Format { return formats[name] }
 
 // builtInFuncs are the functions that an operator's template does not get.
 var builtInFuncs = template.FuncMap{
-	"rareCheck": rareCheck, "challenges": challengesOf,
+	"rareCheck": rareCheck, "challenges": challengesOf, "holders": holdersOf,
 	"isWeb": isWeb, "pathPattern": pathPattern, "serverIDs": serverIDs, "hashedServers": hashedServers,
 }
 
@@ -140,12 +153,13 @@ func builtIn(file string, can abilities) Format {
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}
-		o.lastPorts = portsInConfig(o.Last)
+		o.last = readLastFile(o.Last)
+		o.lastPorts = o.last.ports()
 		config, text, err := execute(t, in, o, can)
 		if err != nil {
-			return File{}, err
+			return File{attempts: config.attempts}, err
 		}
-		result := File{Text: text, Notes: config.Notes}
+		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts, pins: config.pins(), pinFolder: o.PinFolder}
 		if can.hasSocket && o.Socket != "" {
 			result.addSocket(config)
 		}
@@ -172,16 +186,21 @@ func Template(path string, file []byte) (Format, error) {
 // ownFile fills in an operator's template.
 func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	can := abilities{anyHeader: true, own: true}
+	o.last = readOwnFile(o.Last)
 	config, text, err := execute(t, in, o, can)
 	if err != nil {
 		return File{}, err
 	}
+	if len(config.guessed) > 0 && !o.last.exists && usesListeners(t, *config, text) {
+		return File{}, fmt.Errorf("%w: several stores want one port\n  fix: give each store its own port, and only one of %s",
+			ErrUnsafe, strings.Join(config.guessed, ", "))
+	}
 	isAboutPorts := func(n Note) bool { return n.Kind == DifferentPorts }
 	if !slices.ContainsFunc(config.Notes, isAboutPorts) {
-		return File{Text: text, Notes: config.Notes}, nil
+		return File{Text: text, Notes: config.Notes, Risks: config.risks}, nil
 	}
 	if !usesListeners(t, *config, text) {
-		return File{Text: text, Notes: slices.DeleteFunc(config.Notes, isAboutPorts)}, nil
+		return File{Text: text, Notes: slices.DeleteFunc(config.Notes, isAboutPorts), Risks: config.risks}, nil
 	}
 	o.lastPorts = portsInOwnFile(o.Last, config.Backends, func(ports map[string]uint16) ([]byte, error) {
 		tried := o
@@ -192,7 +211,7 @@ func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	if config, text, err = execute(t, in, o, can); err != nil {
 		return File{}, err
 	}
-	return File{Text: text, Notes: config.Notes}, nil
+	return File{Text: text, Notes: config.Notes, Risks: config.risks}, nil
 }
 
 // usesListeners reports whether a template needs the listeners to write a text.
@@ -209,11 +228,11 @@ func newTemplate(name string) *template.Template {
 func execute(t *template.Template, in *v1.Traffic, o Options, can abilities) (*Config, []byte, error) {
 	config, err := newConfig(in, o, can)
 	if err != nil {
-		return nil, nil, err
+		return config, nil, err
 	}
 	var text bytes.Buffer
 	if err := t.Execute(&text, config); err != nil {
-		return nil, nil, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
+		return config, nil, fmt.Errorf("%w\n  fix: docs/reference/templates.md lists the fields that a template can use", err)
 	}
 	return config, text.Bytes(), nil
 }

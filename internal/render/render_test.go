@@ -80,6 +80,12 @@ func layout(c *Config) string {
 	return strings.Join(words, ", ")
 }
 
+// allowing returns options for nodes that have no PROXY header and no TLS.
+func allowing(o Options) Options {
+	o.AllowOneAddress, o.AllowPlainPasswords = true, true
+	return o
+}
+
 var haproxyCan = abilities{asksAgents: true, anyHeader: true}
 
 type layoutCase struct {
@@ -88,6 +94,15 @@ type layoutCase struct {
 	can     abilities
 	want    string
 	notes   []NoteKind
+	// strict is true if the options allow no risk.
+	strict bool
+}
+
+func (c layoutCase) allOptions() Options {
+	if c.strict {
+		return c.options
+	}
+	return allowing(c.options)
 }
 
 func layoutCases(cert string) map[string]layoutCase {
@@ -126,9 +141,9 @@ func layoutCases(cert string) map[string]layoutCase {
 			nodes: nodes(nodeOf(1, "", "xmpp:1"), nodeOf(2, "", "xmpp:5222"), nodeOf(3, "", "xmpp:5222")), want: "5222>xmpp 1:1 2:5222 3:5222",
 			notes: []NoteKind{DifferentPorts},
 		},
-		"a watch guesses no port, and the main store keeps its own": {
-			nodes: nodes(inPool(nodeOf(1, "old", "imap:143")), inPool(nodeOf(2, "a", "imap:143")), inPool(nodeOf(3, "a", "imap:143"))), options: Options{noGuess: true},
-			want: "143>imap-a 2:143 3:143", notes: []NoteKind{GuessedPort},
+		"the name of the service means the main store": {
+			nodes: nodes(inPool(nodeOf(1, "old", "imap:143")), inPool(nodeOf(2, "a", "imap:143")), inPool(nodeOf(3, "a", "imap:143"))), options: Options{Ports: map[string]uint16{"imap": 143}},
+			want: "143>imap-a 2:143 3:143", notes: []NoteKind{NoPort},
 		},
 		"a named port stays when a store appears": {
 			nodes: nodes(nodeOf(1, "a", "imap:993+tls"), nodeOf(2, "b", "imap:993+tls")), options: Options{Ports: map[string]uint16{"imap-tls": 1993, "imap-pool-b-tls": 0}},
@@ -145,25 +160,26 @@ func layoutCases(cert string) map[string]layoutCase {
 		"the last node drains":               {nodes: nodes(nodeOf(1, "", "imap:143+draining")), want: "143>imap 1:143off"},
 		"a template never has an empty list": {nodes: nodes(nodeOf(1, "", "imap:143+draining")), can: abilities{own: true}, want: "143>imap 1:143"},
 		"two stores": {
-			nodes: nodes(nodeOf(1, "a", "imap:143"), nodeOf(2, "b", "imap:143")),
-			want:  "143>imap-pool-a 1:143, 10143>imap-pool-b 2:143", notes: []NoteKind{GuessedPort},
+			nodes:   nodes(nodeOf(1, "a", "imap:143"), nodeOf(2, "b", "imap:143")),
+			options: Options{Ports: map[string]uint16{"imap-pool-a": 143, "imap-b": 10143}},
+			want:    "143>imap-pool-a 1:143, 10143>imap-pool-b 2:143",
 		},
 		"plain web": {
 			nodes: nodes(nodeOf(1, "", "jmap:8080+/jmap/session", "webdav:8080+/dav/cal")),
-			want:  "80>jmap 1:8080, 80>webdav/dav 1:8080", notes: []NoteKind{PlainHTTP},
+			want:  "80>jmap 1:8080, 80>webdav/dav 1:8080",
 		},
 		"one daemon for the web, without paths": {
 			nodes: nodes(stalwartOf(1, "jmap:8080", "webdav:8081")), options: Options{HTTPSCert: cert},
-			want: "443>jmap 1:8080, 443>webdav/dav 1:8081, 443>exchange.jmap/ews 1:8080", notes: []NoteKind{PlainToNodes},
+			want: "443>jmap 1:8080, 443>webdav/dav 1:8081, 443>exchange.jmap/ews 1:8080",
 		},
 		"three web services on one port": {
 			nodes: nodes(stalwartOf(1, "exchange:8080"), stalwartOf(2, "jmap:8080", "webdav:8080")),
-			want:  "80>jmap 2:8080, 80>webdav/dav 2:8080, 80>exchange/ews 1:8080", notes: []NoteKind{PlainHTTP},
+			want:  "80>jmap 2:8080, 80>webdav/dav 2:8080, 80>exchange/ews 1:8080",
 		},
-		"only exchange": {nodes: nodes(stalwartOf(1, "exchange:8080")), want: "80>exchange 1:8080", notes: []NoteKind{PlainHTTP}},
+		"only exchange": {nodes: nodes(stalwartOf(1, "exchange:8080")), want: "80>exchange 1:8080"},
 		"no node of exchange gets clients": {
 			nodes: nodes(stalwartOf(1, "exchange:8080+draining"), stalwartOf(2, "jmap:8080", "exchange:8080+free")),
-			want:  "80>jmap 2:8080, 80>exchange.jmap/ews 2:8080", notes: []NoteKind{PlainHTTP},
+			want:  "80>jmap 2:8080, 80>exchange.jmap/ews 2:8080",
 		},
 		"a template gets no backend that the cluster lacks": {
 			nodes: nodes(stalwartOf(1, "jmap:8080")), can: abilities{own: true}, want: "80>jmap 1:8080",
@@ -174,23 +190,24 @@ func layoutCases(cert string) map[string]layoutCase {
 		},
 		"exchange opens no plain port, and leaves JMAP its own": {
 			nodes:   nodes(stalwartOf(1, "jmap:443+tls", "jmap:8080", "exchange:443+tls", "exchange:8080")),
-			options: Options{Ports: map[string]uint16{"jmap": 0}, noGuess: true}, want: "443>jmap-tls 1:443", notes: []NoteKind{GuessedPort},
+			options: Options{Ports: map[string]uint16{"jmap": 0}}, want: "443>jmap-tls 1:443", notes: []NoteKind{NoPort},
 		},
 		"TLS ends at the balancer": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:8443+tls+/")),
-			options: Options{HTTPSCert: cert}, want: "443>webdav 1:8443, 443>jmap/.well-known/jmap 1:8080", notes: []NoteKind{PlainToNodes},
+			options: Options{HTTPSCert: cert}, want: "443>webdav 1:8443, 443>jmap/.well-known/jmap 1:8080",
 		},
 		"TLS to verified nodes": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080")),
-			options: Options{HTTPSCert: cert, trust: nodeTrust{name: "mail.test"}, Bind: []string{"0.0.0.0", "::"}}, want: "443>jmap 1:443",
+			options: Options{HTTPSCert: cert, Host: Host{HasIPv6: true}}, strict: true, want: "443>jmap 1:443",
 		},
+		"no plain port beside one with TLS": {nodes: nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080")), strict: true, want: "443>jmap-tls 1:443"},
 		"only the nodes have a certificate": {
 			nodes:   nodes(nodeOf(1, "", "jmap:443+tls", "jmap:8080", "webdav:443+tls", "webdav:8080")),
 			options: Options{Ports: map[string]uint16{"jmap": 0, "webdav": 0, "webdav-tls": 0}, ACMEHTTP: true}, want: "443>jmap-tls 1:443",
 		},
 		"TLS ends at the nodes": {
 			nodes: nodes(nodeOf(1, "", "jmap:443+tls", "webdav:443+tls")),
-			want:  "443>jmap-tls 1:443, 10443>webdav-tls 1:443", notes: []NoteKind{GuessedPort},
+			want:  "443>jmap-tls 1:443", notes: []NoteKind{NoPort},
 		},
 		"text that is syntax": {
 			nodes: nodes(nodeOf(1, "", "imap:143"), host(nodeOf(2, "", "imap:143"), "x;}\nlisten evil"), host(nodeOf(3, "", "imap:143"), "${HOME}")),
@@ -201,7 +218,7 @@ func layoutCases(cert string) map[string]layoutCase {
 
 func TestEachBackendGetsItsPortAndServers(t *testing.T) {
 	for name, c := range layoutCases("/site.pem") {
-		config, err := newConfig(inputOf(c.nodes...), c.options, c.can)
+		config, err := newConfig(inputOf(c.nodes...), c.allOptions(), c.can)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -220,7 +237,7 @@ func TestAConfigWithoutBackendsOrWithOnePortTwiceIsRefused(t *testing.T) {
 	if _, err := Named("haproxy")(inputOf(nodeOf(1, "", "lmtp:24")), Options{}); !errors.Is(err, ErrNoBackends) {
 		t.Errorf("without a backend: %v", err)
 	}
-	if _, err := Named("haproxy")(inputOf(nodeOf(1, "", "imap:143", "pop3:110")), Options{Ports: map[string]uint16{"imap": 1, "pop3": 1}}); err == nil {
+	if _, err := Named("haproxy")(inputOf(nodeOf(1, "", "imap:143", "pop3:110")), allowing(Options{Ports: map[string]uint16{"imap": 1, "pop3": 1}})); err == nil {
 		t.Error("two services share a port")
 	}
 }
@@ -252,7 +269,7 @@ func TestTheBalancersAcceptEveryConfig(t *testing.T) {
 			"nginx": {"unshare", "--net", "nginx", "-t", "-e", "stderr", "-g", "pid " + filepath.Join(dir, "pid") + ";", "-c", file},
 		} {
 			c.options.Socket = filepath.Join(dir, "socket")
-			rendered, err := Named(format)(inputOf(c.nodes...), c.options)
+			rendered, err := Named(format)(inputOf(c.nodes...), c.allOptions())
 			if err := errors.Join(err, os.WriteFile(file, rendered.Text, 0o600)); err != nil {
 				t.Fatal(err)
 			}
@@ -288,7 +305,7 @@ func FuzzTextOfNodesStaysText(f *testing.F) {
 		n.Region, n.Claims.BalancerAddress, n.Assignments[0].Pool = region, agent, ""
 		e := n.GetClaims().GetServices()[0].GetEndpoints()[0]
 		e.Host, e.Path = host, path
-		config, err := newConfig(inputOf(nodeOf(1, "", "jmap:80", "webdav:80"), n), Options{}, haproxyCan)
+		config, err := newConfig(inputOf(nodeOf(1, "", "jmap:80", "webdav:80"), n), allowing(Options{Ports: map[string]uint16{"webdav": 80}}), haproxyCan)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -26,8 +26,8 @@ type Renderer struct {
 	Options Options
 	// Path is the file that each result replaces. It may be empty.
 	Path string
-	// NodeTLS is nil unless HAProxy should use TLS to the nodes where that works.
-	NodeTLS *NodeTLS
+	// Trials is nil if the renderer must not connect to the nodes.
+	Trials *Trials
 	// Stale lets any member answer from its own state.
 	Stale bool
 	// Limit returns the context for one call.
@@ -43,16 +43,28 @@ func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (Fi
 		return File{}, err
 	}
 	traffic := answer.GetTraffic()
-	r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
-	if r.NodeTLS != nil {
-		r.Options.trust = r.NodeTLS.choose(ctx, traffic, r.Options)
+	if r.Path != "" {
+		r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
 	}
+	return r.fileOf(ctx, traffic)
+}
+
+// fileOf returns the file after the trials that it depends on.
+func (r Renderer) fileOf(ctx context.Context, traffic *v1.Traffic) (File, error) {
+	if r.Trials == nil {
+		return r.Format(traffic, r.Options)
+	}
+	r.Options.outcomes = r.Trials.outcomes()
+	file, err := r.Format(traffic, r.Options)
+	if !r.Trials.run(ctx, file.attempts, r.Options) {
+		return file, err
+	}
+	r.Options.outcomes = r.Trials.outcomes()
 	return r.Format(traffic, r.Options)
 }
 
 // Watch renders the file after each change, until ctx ends. It passes each result to handle.
 func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, handle func(File, error)) {
-	r.Options.noGuess = true
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	changed := make(chan struct{}, 1)
@@ -75,6 +87,7 @@ func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, hand
 		rest := renderPause
 		if err == nil {
 			rest = max(rest, time.Since(began)) // a large cluster that changes gets time for other work
+			r.Options.Last = file.Text          // for a renderer without a Path
 		}
 		handle(file, err)
 		pause.For(ctx, rest)

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"roster/internal/diagnosis"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -17,6 +19,8 @@ const (
 	ReportEvery = time.Minute
 	// longestFailure is the size of the longest text that members store, in bytes.
 	longestFailure = 512
+	// Members store mostRisks risks, each with mostOfRisk backends and nodes.
+	mostRisks, mostOfRisk = 16, 100
 )
 
 // Reporter tells the members whether a balancer runs the current file, and which servers it cannot use.
@@ -26,7 +30,7 @@ type Reporter struct {
 
 	sent   time.Time
 	failed bool
-	plain  bool
+	risks  []*v1.BalancerRisk
 	// unusable has the services and nodes of the last report. Another error alone is not news.
 	unusable []string
 }
@@ -34,21 +38,38 @@ type Reporter struct {
 // Report sends the result of one rendering, if it is news or a report is due.
 func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, file File, failure error, unusable []*v1.UnusableServers) error {
 	failed, names := failure != nil, namesOf(unusable)
-	plain := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == PlainToNodes })
-	isNews := failed != r.failed || plain != r.plain || !slices.Equal(names, r.unusable)
+	risks := storable(file.Risks)
+	if file.Text == nil { // the balancer still runs the last file
+		risks = r.risks
+	}
+	sameRisks := slices.EqualFunc(risks, r.risks, func(a, b *v1.BalancerRisk) bool { return proto.Equal(a, b) })
+	isNews := failed != r.failed || !sameRisks || !slices.Equal(names, r.unusable)
 	isDue := isNews || time.Since(r.sent) >= ReportEvery
 	if r.Name == "" || !isDue {
 		return nil
 	}
-	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable, PlainToNodes: plain}
+	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable, Risks: risks, PlainToNodes: slices.ContainsFunc(risks, passesPlainPasswords)}
 	if failed {
 		request.Failure = oneLine(failure.Error())
 	}
 	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
 	if err == nil {
-		r.sent, r.failed, r.plain, r.unusable = time.Now(), failed, plain, names
+		r.sent, r.failed, r.risks, r.unusable = time.Now(), failed, risks, names
 	}
 	return err
+}
+
+func passesPlainPasswords(r *v1.BalancerRisk) bool {
+	return r.GetKind() == v1.RiskKind_RISK_KIND_PLAIN_PASSWORDS && !r.GetLeftOut()
+}
+
+// storable returns as much of some risks as members store.
+func storable(risks []*v1.BalancerRisk) []*v1.BalancerRisk {
+	return slice.Map(risks[:min(len(risks), mostRisks)], func(r *v1.BalancerRisk) *v1.BalancerRisk {
+		r = proto.CloneOf(r)
+		r.Backends, r.Nodes = r.GetBackends()[:min(len(r.GetBackends()), mostOfRisk)], r.GetNodes()[:min(len(r.GetNodes()), mostOfRisk)]
+		return r
+	})
 }
 
 func namesOf(unusable []*v1.UnusableServers) (names []string) {

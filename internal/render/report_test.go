@@ -38,8 +38,8 @@ func (s *reportSink) Invoke(_ context.Context, _ string, request, _ any, _ ...gr
 
 func TestMembersLearnAtOnceWhetherPasswordsGoWithoutTLS(t *testing.T) {
 	r, member := Reporter{Name: "lb"}, new(reportSink)
-	plain := File{Notes: []Note{{Kind: PlainToNodes}}}
-	for _, file := range []File{plain, {}} {
+	plain := File{Text: []byte("a"), Risks: []*v1.BalancerRisk{{Kind: v1.RiskKind_RISK_KIND_PLAIN_PASSWORDS}}}
+	for _, file := range []File{plain, {}, {Text: []byte("b")}} {
 		if err := r.Report(t.Context(), member, file, nil, nil); err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"roster/internal/mail/service"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
@@ -35,6 +37,12 @@ type Server struct {
 	Verdict              string
 	GetsClients, Clients bool
 	Weight               uint32
+	// TLSName is the name that its certificate must have, by the authorities in CAFile. Pinned is true if that
+	// file has the node's own certificate. With neither, it needs the name in each request.
+	TLSName, CAFile string
+	Pinned          bool
+
+	proof proof
 }
 
 // endpointKind says which endpoints a backend takes.
@@ -45,6 +53,12 @@ const (
 	implicitTLS
 	either
 )
+
+func (k endpointKind) takes(e *v1.Endpoint) bool {
+	return k == either || (e.GetTls() == v1.Tls_TLS_IMPLICIT) == (k == implicitTLS)
+}
+
+func addressOf(e *v1.Endpoint) string { return hostport.Join(e.GetHost(), e.GetPort()) }
 
 var (
 	isName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`).MatchString
@@ -57,25 +71,38 @@ func isHost(host string) bool {
 	return err == nil && ip.Zone() == "" && !ip.IsUnspecified() || err != nil && isName(host)
 }
 
-// addServers adds one endpoint of each node to a backend.
-func (c *Config) addServers(b *Backend, from []*v1.BackendServer, kind endpointKind, region string, can abilities) {
-	b.daemons = make(map[string]string)
-	var listed []*v1.BackendServer
-	for _, s := range from {
-		b.daemons[s.GetNode()] = s.GetDaemon()
+// addServers adds one endpoint of each node to a backend, and the paths of these endpoints.
+func (c *Config) addServers(b *Backend, o Options, can abilities) {
+	isInUse := func(s *v1.BackendServer) bool {
 		_, agentPort := agentOf(s)
-		asked := can.asksAgents && agentPort != 0
-		if s.GetAssigned() || can.own || asked {
-			listed = append(listed, s)
+		return s.GetAssigned() || can.own || can.asksAgents && agentPort != 0
+	}
+	j := judge{b: b, o: o, can: can, last: o.last.listingOf(b, o.HTTPSCert != "")}
+	b.daemons = make(map[string]string)
+	var all []choice
+	for _, s := range b.from.GetServers() {
+		b.daemons[s.GetNode()] = s.GetDaemon()
+		noted := c
+		if !isInUse(s) {
+			noted = &Config{unknown: c.unknown}
+		}
+		if endpoints := noted.endpointsOf(s, b, can); len(endpoints) > 0 {
+			all = append(all, choice{from: s, offers: slice.Map(endpoints, func(e *v1.Endpoint) offer { return j.offerOf(s, e) })})
 		}
 	}
-	c.addEndpoints(b, listed, kind, region, can)
-	if len(b.Servers) == 0 {
-		// After the drain of its last node, a backend keeps its port. The other nodes get no clients.
-		c.addEndpoints(b, from, kind, region, can)
+	all = c.choose(j, all)
+	// After the drain of its last node, a backend keeps its port. The other nodes get no clients.
+	if inUse := slice.Filter(all, func(node choice) bool { return isInUse(node.from) }); len(inUse) > 0 {
+		all = inUse
+	}
+	b.Servers = slice.Map(all, func(node choice) Server { return node.chosen.Server })
+	b.Paths = pathsOf(all)
+	if b.Service == service.Exchange {
+		b.Paths = exchangePaths()
 	}
 	if !can.anyHeader {
 		c.keepUsualHeader(b)
+		b.keepUsualProof()
 	}
 	keepSickBehindSilent(b)
 	if can.own && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // many programs refuse an empty list
@@ -96,28 +123,25 @@ func keepSickBehindSilent(b *Backend) {
 	}
 }
 
-// addEndpoints adds a server for each node that has a usable endpoint, and the paths of these endpoints.
-func (c *Config) addEndpoints(b *Backend, from []*v1.BackendServer, kind endpointKind, region string, can abilities) {
+// pathsOf returns the first folder of the path of each chosen endpoint.
+func pathsOf(all []choice) []string {
 	paths := make(map[string]bool)
-	for _, s := range from {
-		if e := c.endpointOf(s, b, kind, can); e != nil {
-			b.Servers = append(b.Servers, newServer(s, e, region))
-			if folder := firstFolder.FindStringSubmatch(e.GetPath()); folder != nil {
-				paths[folder[1]] = true
-			}
+	for _, node := range all {
+		if folder := firstFolder.FindStringSubmatch(node.chosen.endpoint.GetPath()); folder != nil {
+			paths[folder[1]] = true
 		}
 	}
-	b.Paths = slices.Sorted(maps.Keys(paths))
+	return slices.Sorted(maps.Keys(paths))
 }
 
 // portsOf returns the nodes that can serve a backend, by their port.
-func portsOf(from []*v1.BackendServer, b *Backend, kind endpointKind, can abilities) nodesByPort {
+func portsOf(b *Backend, can abilities) nodesByPort {
 	// In a new config, all names have an address. A host that is switched off may have none.
 	var fresh Config
 	nodes := make(nodesByPort)
-	for _, s := range from {
-		if e := fresh.endpointOf(s, b, kind, can); e != nil {
-			port := uint16(e.GetPort())
+	for _, s := range b.from.GetServers() {
+		if endpoints := fresh.endpointsOf(s, b, can); len(endpoints) > 0 {
+			port := uint16(endpoints[0].GetPort())
 			nodes[port] = append(nodes[port], s.GetNode())
 		}
 	}
@@ -126,7 +150,7 @@ func portsOf(from []*v1.BackendServer, b *Backend, kind endpointKind, can abilit
 
 func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
 	server := Server{
-		Node: s.GetNode(), Address: hostport.Join(e.GetHost(), e.GetPort()), Host: e.GetHost(), Port: uint16(e.GetPort()),
+		Node: s.GetNode(), Address: addressOf(e), Host: e.GetHost(), Port: uint16(e.GetPort()),
 		TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()),
 		Assigned: s.GetAssigned(), Backup: region != "" && s.GetRegion() != region, Weight: s.GetWeight(),
 		GetsClients: s.GetGetsClients(), Clients: s.GetGetsClients() || s.GetVerdict() == v1.Verdict_VERDICT_SILENT,
@@ -157,8 +181,8 @@ func (c *Config) keepUsualHeader(b *Backend) {
 
 // usual returns the value that most servers with clients have. In a tie, the other servers count,
 // and then the lowest value wins.
-func usual(servers []Server, value func(Server) int) int {
-	votes := make(map[int]int)
+func usual[T cmp.Ordered](servers []Server, value func(Server) T) T {
+	votes := make(map[T]int)
 	for _, s := range servers {
 		if votes[value(s)]++; s.GetsClients {
 			votes[value(s)] += len(servers)
@@ -168,9 +192,9 @@ func usual(servers []Server, value func(Server) int) int {
 }
 
 // winner returns the value with the most votes, and the lowest one in a tie.
-func winner(votes map[int]int) (best int) {
+func winner[T cmp.Ordered](votes map[T]int) (best T) {
 	for v, count := range votes {
-		if cmp.Or(count-votes[best], best-v) > 0 {
+		if cmp.Or(count-votes[best], cmp.Compare(best, v)) > 0 {
 			best = v
 		}
 	}
@@ -189,15 +213,15 @@ func (c *Config) withAddress(s *v1.BackendServer) (endpoints []*v1.Endpoint) {
 	return endpoints
 }
 
-// endpointOf returns the best endpoint of a node for a backend, or nil. One that takes a PROXY
-// header is meant for the balancer.
-func (c *Config) endpointOf(s *v1.BackendServer, b *Backend, kind endpointKind, can abilities) *v1.Endpoint {
+// endpointsOf returns the endpoints of a node that the balancer can use for a backend. Those on loopback come
+// last, and those with a PROXY header first.
+func (c *Config) endpointsOf(s *v1.BackendServer, b *Backend, can abilities) []*v1.Endpoint {
 	var usable []*v1.Endpoint
 	var note func()
 	for _, e := range c.withAddress(s) {
 		header := e.GetProxyProtocol()
 		switch {
-		case kind != either && (e.GetTls() == v1.Tls_TLS_IMPLICIT) != (kind == implicitTLS):
+		case !b.kind.takes(e):
 		case !isName(s.GetNode()) || !isHost(e.GetHost()) || header > v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header < 0:
 			note = func() {
 				c.note(BadText, "%s is left out of %s, since its endpoint has no usable address; fix: correct `host` in its agent's config", strings.Trim(strconv.QuoteToASCII(s.GetNode()), `"`), b.Name)
@@ -210,22 +234,33 @@ func (c *Config) endpointOf(s *v1.BackendServer, b *Backend, kind endpointKind, 
 			usable = append(usable, e)
 		}
 	}
-	if len(usable) == 0 {
-		if note != nil {
-			note()
-		}
-		return nil
+	if len(usable) == 0 && note != nil {
+		note()
 	}
-	wantsTLS := b.TLSName != ""
-	rank := func(e *v1.Endpoint) (worse int) {
-		for _, bad := range []bool{hostport.Machine(e.GetHost()) == "", e.GetProxyProtocol() == 0, (e.GetTls() == v1.Tls_TLS_IMPLICIT) != wantsTLS} {
-			if worse *= 2; bad {
-				worse++
-			}
-		}
-		return worse
+	slices.SortStableFunc(usable, func(a, b *v1.Endpoint) int {
+		return cmp.Compare(badness(isLocal(a), a.GetProxyProtocol() == 0), badness(isLocal(b), b.GetProxyProtocol() == 0))
+	})
+	if !b.HTTP {
+		return usable
 	}
-	return slices.MinFunc(usable, func(a, b *v1.Endpoint) int { return cmp.Compare(rank(a), rank(b)) })
+	// Each endpoint with TLS needs a trial, so one of each kind is enough.
+	seen := make(map[beginning]bool)
+	return slices.DeleteFunc(usable, func(e *v1.Endpoint) bool {
+		kind := beginning{int(e.GetProxyProtocol()), e.GetTls() == v1.Tls_TLS_IMPLICIT}
+		isRepeated := seen[kind]
+		seen[kind] = true
+		return isRepeated
+	})
+}
+
+// badness returns a number by which to sort. An earlier flaw counts more than all later ones.
+func badness(flaws ...bool) (sum int) {
+	for _, has := range flaws {
+		if sum *= 2; has {
+			sum++
+		}
+	}
+	return sum
 }
 
 // agentOf returns the address of an agent's port for balancers. host is empty if the agent

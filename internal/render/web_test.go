@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"maps"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -43,6 +45,7 @@ func newWebSite(t *testing.T) *webSite {
 	dir := t.TempDir()
 	s := &webSite{t: t, authority: testcert.Pair{}.Authority("root", testcert.Month)}
 	s.options = Options{Bind: []string{webBalancer}, HTTPSCert: filepath.Join(dir, "site.pem"), Host: Host{CAFile: filepath.Join(dir, "ca.pem")}}
+	s.options.PinFolder = filepath.Join(dir, "nodes")
 	own := s.issue("www.test", "mail.test")
 	s.must(os.WriteFile(s.options.HTTPSCert, []byte(own.Certificate+own.Key), 0o600))
 	s.must(os.WriteFile(s.options.Host.CAFile, []byte(s.authority.Certificate), 0o600))
@@ -83,14 +86,31 @@ func (s *webSite) node(number int, host string, pair testcert.Pair) *v1.Node {
 	return n
 }
 
-func (s *webSite) render(n *NodeTLS, nodes ...*v1.Node) File {
-	o := s.options
-	if n != nil {
-		o.trust = n.choose(s.t.Context(), inputOf(nodes...), o)
+// try renders a file after its trials, and makes it the last one.
+func (s *webSite) try(format string, nodes ...*v1.Node) (File, error) {
+	r := Renderer{Format: Named(format), Options: s.options, Trials: new(Trials)}
+	file, err := r.fileOf(s.t.Context(), inputOf(nodes...))
+	if err == nil {
+		s.options.Last = file.Text
+		s.must(file.writePins())
 	}
-	file, err := Named("haproxy")(inputOf(nodes...), o)
+	return file, err
+}
+
+func (s *webSite) render(nodes ...*v1.Node) File {
+	s.t.Helper()
+	file, err := s.try("haproxy", nodes...)
 	s.must(err)
 	return file
+}
+
+// reporting adds the report of an agent on a self-signed certificate.
+func reporting(n *v1.Node, pair testcert.Pair) *v1.Node {
+	claim := n.GetClaims().GetServices()[0]
+	claim.Daemon = "web"
+	certificate := &v1.MailCertificate{Ports: []uint32{claim.GetEndpoints()[1].GetPort()}, SelfSigned: pair.Leaf.Raw}
+	n.Daemons = []*v1.DaemonReport{{Name: "web", Certificates: []*v1.MailCertificate{certificate}}}
+	return n
 }
 
 // get returns the protocol, the status and the text of an answer.
@@ -120,10 +140,6 @@ func (s *webSite) expect(url string, h2 bool, want string) {
 	}
 }
 
-func hasNote(file File, kind NoteKind) bool {
-	return slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == kind })
-}
-
 func TestChallengesReachANodeAndOtherClientsWorkAsBefore(t *testing.T) {
 	require.Real(t)
 	require.HAProxy(t)
@@ -133,11 +149,9 @@ func TestChallengesReachANodeAndOtherClientsWorkAsBefore(t *testing.T) {
 	s, pair := newWebSite(t), testcert.New(testcert.Month)
 	s.options.Socket = filepath.Join(t.TempDir(), "socket")
 	node := s.node(1, netns.Hub, pair)
-	file := s.render(nil, node)
+	s.options.AllowPlainPasswords = true
+	file := s.render(node)
 	proxy := haproxy.Run(t, file.Text, s.options.Socket)
-	if !hasNote(file, PlainToNodes) {
-		t.Errorf("the notes are %v", file.Notes)
-	}
 	const plain = " 1 false " + webClient + " " + webClient
 	works := func() {
 		t.Helper()
@@ -156,7 +170,7 @@ func TestChallengesReachANodeAndOtherClientsWorkAsBefore(t *testing.T) {
 	}
 
 	s.options.ACMEHTTP = true
-	file = s.render(nil, node)
+	file = s.render(node)
 	proxy.Reload(file.Text, func() error { return new(Keeper).confirm(t.Context(), file, false) })
 	await.True(t, patience, "port 80 takes a challenge", func() bool {
 		return s.get("http://"+webBalancer+"/.well-known/acme-challenge/a_B-1", false) == "HTTP/1"+plain
@@ -173,13 +187,18 @@ func TestHAProxyUsesTLSOnlyToNodesThatItVerifies(t *testing.T) {
 	if _, inside := netns.Enter(t); !inside {
 		return
 	}
-	s, trust := newWebSite(t), new(NodeTLS)
+	s := newWebSite(t)
 	s.options.Socket = filepath.Join(t.TempDir(), "socket")
-	good := s.node(1, netns.Hub, s.issue("mail.test"))
-	s.render(trust, good)
-	file := s.render(trust, good, s.node(2, netns.Hub, testcert.New(testcert.Month)), s.node(3, netns.Hub, s.issue("other.test")))
-	if hasNote(file, PlainToNodes) {
-		t.Errorf("the notes are %v", file.Notes)
+	own, other := testcert.New(testcert.Month), testcert.New(testcert.Month)
+	good, pinned := s.node(1, netns.Hub, s.issue("mail.test")), reporting(s.node(4, netns.Hub, own), own)
+	// These two cannot be tried while they have no clients.
+	later := []*v1.Node{reporting(s.node(2, netns.Hub, other), own), s.node(3, netns.Hub, s.issue("other.test"))}
+	for _, n := range later {
+		n.State = v1.NodeState_NODE_STATE_DOWN
+	}
+	file := s.render(good, later[0], later[1], pinned)
+	if len(file.Risks) > 0 {
+		t.Errorf("the risks are %v", file.Risks)
 	}
 	haproxy.Run(t, file.Text, s.options.Socket)
 	await.Within(t, patience, 50*time.Millisecond, "HAProxy names the two later nodes", func() error {
@@ -195,39 +214,69 @@ func TestHAProxyUsesTLSOnlyToNodesThatItVerifies(t *testing.T) {
 		}
 		return nil
 	})
-	for range 4 { // the client dials an address, which no certificate has
-		s.expect("https://"+webBalancer+"/jmap", true, "HTTP/2 1 true "+webClient+" "+webClient)
+	answers := make(map[string]bool)
+	for range 6 { // the client dials an address, which no certificate has
+		answers[s.get("https://"+webBalancer+"/jmap", true)] = true
+	}
+	const rest = " true " + webClient + " " + webClient
+	if !maps.Equal(answers, map[string]bool{"HTTP/2 1" + rest: true, "HTTP/2 4" + rest: true}) {
+		t.Errorf("the answers are %v", answers)
 	}
 }
 
-func TestTLSToTheNodesBeginsWhenAllAreVerifiedAndThenStays(t *testing.T) {
+func TestANewFileNeverSendsPasswordsToANodeThatItCannotVerify(t *testing.T) {
+	require.Real(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
+	}
+	const host = netns.Hub // plain HTTP to loopback is safe
 	s := newWebSite(t)
-	const host = "127.0.0.1"
-	good := s.node(1, host, s.issue("mail.test"))
+	good, own := s.node(1, host, s.issue("mail.test")), testcert.New(testcert.Month)
 	closed := s.node(2, host, s.issue("mail.test"))
 	closed.Claims.Services[0].Endpoints[1].Port = 1
-	usesTLS := func(file File) bool { return verifiedName.Match(file.Text) }
 	for name, bad := range map[string]*v1.Node{
-		"signs itself": s.node(2, host, testcert.New(testcert.Month)),
-		"another name": s.node(2, host, s.issue("other.test")),
-		"expired":      s.node(2, host, s.authority.Issue(x509.ECDSA, -time.Hour)),
-		"closed port":  closed,
+		"signs itself, and its agent is old": s.node(2, host, own),
+		"is not the one that was reported":   reporting(s.node(2, host, testcert.New(testcert.Month)), own),
+		"another name":                       s.node(2, host, s.issue("other.test")),
+		"expired":                            s.node(2, host, s.authority.Issue(x509.ECDSA, -time.Hour)),
+		"closed port":                        closed,
 	} {
 		s.options.Last = nil
-		if usesTLS(s.render(new(NodeTLS), good, bad)) {
-			t.Errorf("%s: HAProxy would lose a node that works", name)
+		if _, err := s.try("haproxy", good, bad); !errors.Is(err, ErrUnsafe) {
+			t.Errorf("%s: a first file gives %v", name, err)
 		}
-		await.True(t, patience, "a good node is verified", func() bool {
-			file := s.render(new(NodeTLS), good)
-			s.options.Last = file.Text
-			return usesTLS(file)
-		})
-		if !usesTLS(s.render(new(NodeTLS), good, bad)) {
-			t.Errorf("%s: after a restart, the renderer goes back to plain HTTP", name)
+		s.render(good)
+		if file := s.render(good, bad); file.Refusal() == nil || strings.Contains(routesOf(file), " 2:") {
+			t.Errorf("%s: a new node is in the file:\n%s", name, file.Text)
 		}
 	}
-	s.must(os.Remove(s.options.HTTPSCert))
-	if !usesTLS(s.render(new(NodeTLS), good)) {
-		t.Error("without its certificate, the renderer goes back to plain HTTP")
+}
+
+func TestPlainHTTPOfTheLastFileEndsOnceANodeIsVerifiedAndNeverReturns(t *testing.T) {
+	require.Real(t)
+	if _, inside := netns.Enter(t); !inside {
+		return
 	}
+	const host = netns.Hub // plain HTTP to loopback is safe
+	s, own := newWebSite(t), testcert.New(testcert.Month)
+	first, second := s.node(1, host, s.issue("mail.test")), s.node(2, host, own)
+	s.options.AllowPlainPasswords = true
+	s.render(first, second)
+	s.options.AllowPlainPasswords = false
+	expect := func(when, want string, tls int) {
+		t.Helper()
+		file := s.render(first, second)
+		got := 0
+		for _, server := range readLastFile(file.Text).routes[0].servers {
+			got += map[bool]int{true: 1}[server.tls]
+		}
+		if risksOf(file) != want || got != tls {
+			t.Errorf("%s: the risks are %q, and %d nodes have TLS:\n%s", when, risksOf(file), got, file.Text)
+		}
+	}
+	expect("the second node cannot be verified", "plain_passwords mail-2", 1)
+	s.must(os.WriteFile(s.options.Host.CAFile, nil, 0o600))
+	expect("the first node can no longer be verified", "plain_passwords mail-2", 1)
+	reporting(second, own)
+	expect("the second agent reports its certificate", "", 2)
 }

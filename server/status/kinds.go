@@ -44,6 +44,16 @@ var kinds = map[string]kind{
 	reasons.SenderFault:    {effect: reasons.EffectMailWaits, command: agentCheck},
 	reasons.MailStalls:     {effect: reasons.EffectMailWaits},
 
+	reasons.DaemonTrustsBalancer: {effect: reasons.EffectExposed},
+	reasons.HeaderPortUnguarded:  {effect: reasons.EffectExposed},
+	reasons.BalancerIsTrusted:    {effect: reasons.EffectExposed},
+	reasons.BalancerSendsPlain:   {effect: reasons.EffectExposed},
+	reasons.BalancerHidesClients: {effect: reasons.EffectOneAddress},
+	reasons.BalancerMixesStores:  {effect: reasons.EffectMailAtRisk},
+	reasons.BalancerMayBeTrusted: {effect: reasons.EffectMayFail},
+	reasons.BalancerCannotVerify: {effect: reasons.EffectMayFail},
+	reasons.BalancerLacksStore:   {effect: reasons.EffectMayFail},
+
 	reasons.UsersWithoutNode:    {effect: reasons.EffectUnserved, command: getNode},
 	reasons.MailCertificate:     {effect: reasons.EffectMayFail, command: agentCheck},
 	reasons.PeerUnreached:       {effect: reasons.EffectMayFail, command: agentCheck},

@@ -28,17 +28,6 @@ func rendererProblems(state *fsm.State, now time.Time) []*problem {
 	return some(all, func(r *v1.Reason) *problem { return fault(r).Is(rendererOf(r.GetArgs()["name"])...) })
 }
 
-// plainBalancers returns a note for each balancer that sends passwords to the nodes without TLS. Its clients work.
-func plainBalancers(state *fsm.State) []*problem {
-	var all []*v1.Reason
-	for _, r := range state.Renderers() {
-		if r.GetPlainToNodes() {
-			all = append(all, reasons.New(reasons.BalancerSendsPlain, "name", r.GetName()))
-		}
-	}
-	return some(all, note)
-}
-
 // zone returns what is wrong with the DNS zone and its secondaries.
 func (t *sources) zone() []*problem {
 	faults := slice.Map(slices.Concat(t.f.zone.faults, t.in.SecondaryFaults), fault)

@@ -30,16 +30,3 @@ func TestARendererMayMissOneReport(t *testing.T) {
 	log.Must(fsm.Command(&storev1.ForgetRenderer{Name: "lb"}))
 	expect(2)
 }
-
-func TestABalancerWithoutTLSToTheNodesIsOnlyANote(t *testing.T) {
-	log := fixture.New(t)
-	log.Must(fsm.Command(&storev1.ReportRenderer{Name: "lb", PlainToNodes: true}))
-	found := plainBalancers(log.Machine.State())
-	if len(found) != 1 || found[0].Cause.GetCode() != reasons.BalancerSendsPlain || found[0].Severity != problems.Note {
-		t.Errorf("it finds %v", found)
-	}
-	log.Must(fsm.Command(&storev1.ReportRenderer{Name: "lb"}))
-	if found := plainBalancers(log.Machine.State()); len(found) > 0 {
-		t.Errorf("with TLS, it finds %v", found)
-	}
-}

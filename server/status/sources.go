@@ -36,7 +36,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.lossesOfNodes(), t.agents(), t.identities(),
 		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(),
-		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), plainBalancers(in.State), t.zone(),
+		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), trustedBalancers(f.nodes), balancerRisks(in.State), t.zone(),
 		t.shortages(), t.emptyPlaces(),
 
 		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(), t.overloadedNodes(), t.unevenSessions(),

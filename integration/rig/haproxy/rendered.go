@@ -27,6 +27,9 @@ const (
 // NoSocket is a flag for Follow. With it, the renderer cannot ask HAProxy.
 const NoSocket = "--socket="
 
+// NoHeader is a flag for Follow, for daemons that take no PROXY header.
+const NoHeader = "--allow-one-address"
+
 // Follow runs HAProxy with the config that `roster endpoint render --watch` keeps current. Call it
 // when the cluster has a topology. start must start roster with the given arguments, as
 // Cluster.Background does. flags are further ones, such as --bind. The test must run as root.

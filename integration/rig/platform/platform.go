@@ -65,6 +65,8 @@ type Options struct {
 	Greylisting, Fail2ban bool
 	// Rspamd adds rspamd as a second milter. It adds the header X-Spam-Status, and asks no other server.
 	Rspamd bool
+	// Header confirms the question of the join, so that the daemons get ports with the PROXY header.
+	Header bool
 	// MayCrash lets the test pass although Dovecot crashes. Such a test judges Host.Crashes itself.
 	MayCrash bool
 	// Configure has shell commands that run on each mail host before its daemons start.

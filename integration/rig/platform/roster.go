@@ -55,8 +55,12 @@ func (p *Platform) Adopt() {
 func (p *Platform) AdoptWith(edit string) {
 	p.T.Helper()
 	token := p.Token("agent", "--uses", strconv.Itoa(len(p.Hosts)))
+	join := `"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`
+	if p.options.Header {
+		join += " --yes"
+	}
 	for _, h := range p.Hosts {
-		h.Sh(`"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`)
+		h.Sh(join)
 		h.Sh(edit)
 		h.Agent.Start()
 	}
@@ -79,9 +83,12 @@ func (p *Platform) Serve() {
 }
 
 // Balance starts HAProxy with the rendered config, and waits until it uses all nodes. The flags are
-// further ones for the renderer.
+// further ones for the renderer. Unless Options.Header is set, the renderer accepts that the daemons see one address.
 func (p *Platform) Balance(flags ...string) {
 	p.T.Helper()
+	if !p.options.Header {
+		flags = append([]string{haproxy.NoHeader}, flags...)
+	}
 	p.Balancer = haproxy.Follow(p.T, p.Background, haproxy.AsRendered, append([]string{"--bind", netns.Hub, "--name", "lb"}, flags...)...)
 	for _, service := range Services() {
 		p.Balancer.Await(service, p.Names()...)

@@ -165,9 +165,9 @@ func (s *renewalSite) startHAProxy(trusted string) *v1.ServiceClaim {
 	copied := s.old[renewedNames[acme.TLSChallenge]]
 	o := render.Options{Bind: []string{"127.0.0.1"}, ACMEHTTP: true, HTTPSCert: s.file("site.pem", copied.Certificate+copied.Key), Socket: filepath.Join(s.dir, "socket")}
 	o.Host.CAFile = trusted
-	r := render.Renderer{Format: render.Named("haproxy"), Options: o, NodeTLS: new(render.NodeTLS), Limit: context.WithCancel}
+	r := render.Renderer{Format: render.Named("haproxy"), Options: o, Trials: new(render.Trials), Limit: context.WithCancel}
 	file, err := r.Render(s.t.Context(), oneBackend{backend: &v1.Backend{Name: "jmap", Service: "jmap", Servers: []*v1.BackendServer{node}}})
-	if err != nil || slices.ContainsFunc(file.Notes, func(n render.Note) bool { return n.Kind == render.PlainToNodes }) {
+	if err != nil || len(file.Risks) > 0 {
 		s.t.Fatal(err, file.Notes)
 	}
 	haproxy.Run(s.t, file.Text, o.Socket)

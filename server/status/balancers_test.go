@@ -1,0 +1,58 @@
+package status
+
+import (
+	"testing"
+
+	"roster/fsm"
+	"roster/integration/rig/fixture"
+	"roster/internal/explain"
+	storev1 "roster/proto/roster/store/v1"
+	v1 "roster/proto/roster/v1"
+	"roster/server/status/problems"
+)
+
+// judged returns whether some problems degrade the cluster, and whether they page.
+func judged(found []*problem) (degrades, pages bool) {
+	for _, p := range found {
+		degrades = degrades || p.Severity == problems.Degraded
+		pages = pages || explain.Unsafe(&v1.Finding{Effects: p.Effects})
+	}
+	return degrades, pages
+}
+
+func TestAnUnsafePartOfABalancersConfigPagesUnlessItIsLeftOut(t *testing.T) {
+	log := fixture.New(t)
+	expect := func(report *storev1.ReportRenderer, wantDegrades, wantPages bool) {
+		t.Helper()
+		report.Name = "lb"
+		log.Must(fsm.Command(report))
+		if degrades, pages := judged(balancerRisks(log.Machine.State())); degrades != wantDegrades || pages != wantPages {
+			t.Errorf("%v degrades: %v, and pages: %v", report, degrades, pages)
+		}
+	}
+	for _, kind := range []v1.RiskKind{
+		v1.RiskKind_RISK_KIND_TRUSTED, v1.RiskKind_RISK_KIND_ONE_ADDRESS, v1.RiskKind_RISK_KIND_PLAIN_PASSWORDS, v1.RiskKind_RISK_KIND_MIXED_STORES,
+	} {
+		expect(&storev1.ReportRenderer{Risks: []*v1.BalancerRisk{{Kind: kind}}}, true, true)
+		expect(&storev1.ReportRenderer{Risks: []*v1.BalancerRisk{{Kind: kind, LeftOut: true}}}, true, false)
+	}
+	expect(&storev1.ReportRenderer{PlainToNodes: true}, true, true)
+	expect(&storev1.ReportRenderer{}, false, false)
+}
+
+func TestADaemonThatTrustsABalancerPagesUntilItHasAPortWithTheHeader(t *testing.T) {
+	claim := &v1.ServiceClaim{Name: "smtp-inbound", Daemon: "postfix", Endpoints: []*v1.Endpoint{{Port: 25}}}
+	trust := &v1.AddressTrust{Lists: []*v1.TrustList{{Setting: "mynetworks", Ports: []uint32{25}, HasBalancer: true}}}
+	n := &v1.Node{Id: "mail-1", Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{claim}}, Daemons: []*v1.DaemonReport{{Name: "postfix", Trust: trust}}}
+	expect := func(when string, want bool) {
+		t.Helper()
+		if degrades, pages := judged(trustedBalancers([]*v1.Node{n})); degrades != want || pages != want {
+			t.Errorf("%s, it degrades: %v, and pages: %v", when, degrades, pages)
+		}
+	}
+	expect("without the header", true)
+	claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{Port: 20025, ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V1})
+	expect("with the header", false)
+	trust.UnguardedPorts = []uint32{20025}
+	expect("without the firewall rule", true)
+}
