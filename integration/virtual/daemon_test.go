@@ -121,11 +121,21 @@ func (d *mailDaemon) fit() bool {
 	return hostWorks && (hasProcess || canStart) && !wouldHarm
 }
 
-// risksMailboxes reports whether a start would put a Dovecot without `users` beside another one, or needs
-// mailboxes that nothing shows the host to have. A host that is off counts, since it opens every mailbox after its boot.
+// risksMailboxes reports whether a start would put a Dovecot without `users` beside another one, or use other
+// mailboxes than the hosts that have the service. A host that is off counts, since it serves again after its boot.
 func (d *mailDaemon) risksMailboxes() bool {
-	servesElsewhere := func(h *host) bool { return h != d.h && h.daemon(d.service).wants == judge.Serving }
-	return d.service == "imap" && d.h.w.story.Cluster.Mailboxes != "" && slices.ContainsFunc(d.h.w.hosts, servesElsewhere)
+	return slices.ContainsFunc(d.h.w.hosts, func(h *host) bool {
+		if h == d.h || h.daemon(d.service).wants != judge.Serving {
+			return false
+		}
+		switch d.h.w.story.Cluster.Mailboxes {
+		case "dovecot", "unnamed":
+			return d.service == "imap"
+		case "delivered":
+			return d.service == "smtp-inbound" && h.Store != d.h.Store
+		}
+		return false
+	})
 }
 
 // state returns what a new client finds.

@@ -213,6 +213,9 @@ func (h *host) config(life context.Context) agent.Config {
 		w.locked(func() { is = h.has(shutsDown) })
 		return is
 	}
+	if w.story.Cluster.Mailboxes == "delivered" {
+		cfg.Deliveries = map[string]string{"smtp-inbound": h.Store}
+	}
 	if h.observes {
 		cfg.Claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
 	}

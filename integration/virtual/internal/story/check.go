@@ -162,7 +162,7 @@ func (s *Story) expected(key, value string) string {
 		"service": s.Cluster.Services, "member": Members, "writes": {"yes"}, "patient": {"yes"},
 		"local": {"yes"}, "late": {"yes"}, "combined": {"yes"}, "empty": {"yes"}, "via": vias,
 		"idle-check": {"yes"}, "watchdog": watchdogs, "outside": {"yes"}, "users": {"fence", "manual"}, "queue": queueChoices,
-		"mailboxes": {"dovecot", "unnamed"},
+		"mailboxes": {"dovecot", "unnamed", "delivered"},
 	}
 	switch key {
 	case "for", "after", "by", "bake", "deadline", "takes", "latency", "start", "from", "until":

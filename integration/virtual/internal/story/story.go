@@ -59,7 +59,7 @@ type Cluster struct {
 	Watchdog string
 	// Users makes imap a Dovecot on shared files. It is "fence" if the agents have that command, else "manual".
 	Users string
-	// Mailboxes changes what the agents say about the daemon of imap. It is empty, dovecot or unnamed.
+	// Mailboxes changes what the agents say about mailboxes. It is empty, dovecot, unnamed or delivered.
 	Mailboxes string
 }
 

@@ -5,7 +5,7 @@ host mail-2 region=a zone=a2 store=a
 1s kill-agent mail-1 for=40s
 expect event node.down mail-1
 expect never working imap 2
-expect never event assignment.start mail-2 imap
+expect never host mail-2 imap works
 expect always host mail-1 imap works
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], count: 1}]}

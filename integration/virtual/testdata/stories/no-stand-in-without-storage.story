@@ -5,6 +5,6 @@ host mail-2 region=a zone=a2 store=a late=yes
 1s join mail-2
 10s power-off mail-1 for=30s
 expect event node.down mail-1
-expect never event assignment.start mail-2 imap
+expect never host mail-2 imap works
 -- t1 --
 {name: t1, pools: [{name: all, services: [imap], all: true}]}
