@@ -42,7 +42,7 @@ func (m *Member) init(c *Cluster) {
 		"--address", m.Address, "--raft-address", m.RaftAddress, "--profile", c.profile,
 	}
 	if c.validity != 0 {
-		args = append(args, "--certificate-validity", c.validity.String())
+		args = append(args, "--own-authority", "--certificate-validity", c.validity.String()) // 0.5.0 needs the first flag
 	} else if !c.external {
 		args = append(args, "--no-certificates")
 	}
