@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/config"
 	"roster/agent/health/monitor"
 	"roster/agent/mailserver"
 	"roster/agent/secrets"
@@ -32,8 +33,8 @@ func (a *Agent) watchSecrets(server mailserver.Server) {
 	}
 }
 
-// withoutSecrets returns the result of Inspect without secrets. The configs that it repeats stay whole, since
-// scripts read them, and only a user who may read the config file gets them.
+// withoutSecrets returns the result of Inspect without secrets. The lines for Dovecot stay whole, since
+// the operator copies them.
 func (a *Agent) withoutSecrets(ctx context.Context, found *filev1.AgentCheck) *filev1.AgentCheck {
 	var wait sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // an interrupt must not leave a source unread
@@ -41,9 +42,12 @@ func (a *Agent) withoutSecrets(ctx context.Context, found *filev1.AgentCheck) *f
 	a.secrets.Refresh(ctx)
 	cancel()
 	wait.Wait()
+	for _, d := range found.GetDaemons() {
+		d.Config = config.WithoutSecretValues(d.GetConfig())
+	}
 	clean := proto.CloneOf(redact.Strings(found, func(_, text string) string { return a.secrets.Remove(text) }))
 	for i, d := range found.GetDaemons() {
-		clean.Daemons[i].Config, clean.Daemons[i].UserLines = d.GetConfig(), d.GetUserLines()
+		clean.Daemons[i].UserLines = d.GetUserLines()
 	}
 	return clean
 }

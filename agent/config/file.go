@@ -54,7 +54,10 @@ func (f File) Replace(content *filev1.AgentConfig) error {
 		}
 		heading += "# Roster has rewritten this file. Your version, with its comments, is " + filepath.Base(kept) + "\n"
 	}
-	return atomicfile.Write(target, []byte(heading+body), 0o644) // an existing file keeps its mode
+	if err := atomicfile.Write(target, []byte(heading+body), privateMode); err != nil { // an existing file keeps its mode
+		return err
+	}
+	return keepPrivate(target)
 }
 
 func leadingComments(text string) (comments string) {

@@ -44,8 +44,8 @@ func WriteNew(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return fmt.Errorf("write the agent's config: %w", err)
 	}
-	if err := atomicfile.WriteNew(path, text, 0o644); err != nil {
+	if err := atomicfile.WriteNew(path, text, privateMode); err != nil {
 		return fmt.Errorf("write the agent's config: %w", err)
 	}
-	return nil
+	return keepPrivate(path)
 }

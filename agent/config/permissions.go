@@ -6,13 +6,42 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 	"syscall"
 )
 
 // ErrWritable means that another user could change the config, and so run programs as
 // the agent's user.
 var ErrWritable = errors.New("other users may change the agent's config")
+
+const (
+	// privateMode is the mode of a config that Roster writes. Its variables and commands may have passwords.
+	privateMode = 0o640
+	// agentGroup is the group with which packages run an agent that only observes.
+	agentGroup = "roster-agent"
+)
+
+// keepPrivate lets only the owner and the agent's group read a config.
+func keepPrivate(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if err := os.Chmod(path, info.Mode().Perm()&privateMode); err != nil {
+		return err
+	}
+	group, missing := user.LookupGroup(agentGroup)
+	if missing != nil || os.Geteuid() != 0 { // no package runs this agent
+		return nil
+	}
+	id, err := strconv.Atoi(group.Gid)
+	if err != nil {
+		return err
+	}
+	return os.Chown(path, -1, id)
+}
 
 // checkOwnConfig returns an error if anyone except root and the agent's user can change
 // or replace the config file.

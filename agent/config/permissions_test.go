@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/client/identity"
 )
 
@@ -53,4 +55,28 @@ func TestSecretsThatAllUsersMayReadAreFound(t *testing.T) {
 	if got := ReadableSecrets(Config{TLS: identity.Files{Key: group}}); len(got) != 0 {
 		t.Error(got)
 	}
+}
+
+func TestOtherUsersCannotReadAConfigThatRosterWrites(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "agent.yaml")
+	isPrivate := func(when string) {
+		t.Helper()
+		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o640 {
+			t.Errorf("%s: %v, %v", when, info.Mode(), err)
+		}
+	}
+	if err := WriteNew(path, []byte("node: mail-1\ndir: agent\nmembers: [127.0.0.1:7401]\n")); err != nil {
+		t.Fatal(err)
+	}
+	isPrivate("a new file")
+	file, err := ReadFile(path)
+	if err = errors.Join(err, os.Chmod(path, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	next := proto.CloneOf(file.Content)
+	next.Zone = "a1"
+	if err := file.Replace(next); err != nil {
+		t.Fatal(err)
+	}
+	isPrivate("a file of an older release that is rewritten")
 }

@@ -34,6 +34,23 @@ func Secrets(c Config) *secrets.Keeper {
 	return k
 }
 
+// WithoutSecretValues returns a daemon's config without the secrets in its variables and commands. A
+// keeper alone would leave those that are plain words, which a sentence may have for another reason.
+func WithoutSecretValues(d *filev1.DaemonConfig) *filev1.DaemonConfig {
+	own := variableSecrets(d)
+	for _, argv := range allCommands(d) {
+		own = append(own, secrets.InCommand(argv)...)
+	}
+	own = slices.DeleteFunc(own, func(secret string) bool { return secret == "" })
+	slices.SortFunc(own, func(a, b string) int { return len(b) - len(a) }) // one may contain another
+	var pairs []string
+	for _, secret := range own {
+		pairs = append(pairs, secret, redact.Removed)
+	}
+	remover := strings.NewReplacer(pairs...)
+	return redact.Strings(d, func(_, text string) string { return remover.Replace(text) })
+}
+
 func variableSecrets(d *filev1.DaemonConfig) (all []string) {
 	for _, env := range []map[string]string{d.GetProcess().GetEnv(), d.GetExec().GetEnv(), d.GetStalwart().GetEnv()} {
 		for name, value := range env {

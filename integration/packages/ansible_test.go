@@ -64,6 +64,9 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 		for i, h := range hosts {
+			if got := h.Run("stat", "-c", "%a %G", "/etc/roster/agent.yaml"); got != "640 roster-agent" {
+				t.Errorf("mail-%d: the mode and the group of the config are %q", i+1, got)
+			}
 			const facts = "echo $(systemctl is-enabled roster-gate; systemctl is-active roster-gate; stat -c %U /proc/$(systemctl show -P MainPID roster-agent))"
 			if got := h.Run("sh", "-c", facts); got != want {
 				t.Errorf("mail-%d: the gate and the agent's user are %q, want %q", i+1, got, want)

@@ -8,4 +8,10 @@ for user in roster roster-agent; do
   getent passwd "$user" >/dev/null ||
     useradd --system --gid "$user" --home-dir /var/lib/roster --no-create-home --shell /usr/sbin/nologin "$user"
 done
+# The config may have passwords, and older releases let all users read it.
+config=/etc/roster/agent.yaml
+if [ -n "$(find "$config" -maxdepth 0 -type f -perm -o=r 2>/dev/null)" ]; then
+  chgrp roster-agent "$config"
+  chmod o= "$config"
+fi
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi

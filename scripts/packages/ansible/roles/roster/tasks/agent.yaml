@@ -1,5 +1,5 @@
 - name: Copy the agent's config
-  copy: {src: "{{ roster_agent_config }}", dest: /etc/roster/agent.yaml, mode: "0644"}
+  copy: {src: "{{ roster_agent_config }}", dest: /etc/roster/agent.yaml, group: roster-agent, mode: "0640"}
   when: roster_agent_config | length > 0
   register: roster_agent_config_copied
 
@@ -16,7 +16,9 @@
       register: roster_token
       no_log: true
     - name: Use the token
-      command: roster agent join {{ roster_token.stdout_lines[0] }}
+      command:
+        cmd: roster agent join -
+        stdin: "{{ roster_token.stdout_lines[0] }}"
       no_log: true
 
 - name: Let the agent act

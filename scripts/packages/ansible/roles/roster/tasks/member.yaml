@@ -19,9 +19,11 @@
       register: roster_token
       no_log: true
     - name: Use the token
-      command: >-
-        roster join {{ roster_token.stdout_lines[0] }} --data /var/lib/roster/member --name {{ inventory_hostname }}
-        --address {{ roster_address }}:7401 --raft-address {{ roster_address }}:7400
+      command:
+        cmd: >-
+          roster join - --data /var/lib/roster/member --name {{ inventory_hostname }}
+          --address {{ roster_address }}:7401 --raft-address {{ roster_address }}:7400
+        stdin: "{{ roster_token.stdout_lines[0] }}"
       no_log: true
 
 - name: Start the member
