@@ -28,14 +28,19 @@ func (c *checker) certificate(d *filev1.DaemonConfig, at strictyaml.Path) {
 	hasTLS := slices.ContainsFunc(d.GetServices(), func(s *filev1.ServiceConfig) bool {
 		return slices.ContainsFunc(s.GetEndpoints(), func(e *filev1.EndpointConfig) bool { return e.GetTls() > v1.Tls_TLS_NONE })
 	})
+	hasCommand := len(d.GetReload()) > 0
+	asks := at.To("reload_certificate")
+	if d.ReloadCertificate == nil {
+		asks = at.To("reload")
+	}
 	switch {
-	case !d.GetReloadCertificate() && len(d.GetReload()) > 0:
-		c.add(at.To("reload"), "add `reload_certificate: true`, or remove the command", "nothing runs this command")
-	case !d.GetReloadCertificate():
+	case d.ReloadCertificate != nil && !d.GetReloadCertificate() && hasCommand:
+		c.add(at.To("reload"), "remove `reload_certificate: false`, or remove the command", "nothing runs this command")
+	case !d.GetReloadCertificate() && !hasCommand:
 	case !hasTLS:
-		c.add(at.To("reload_certificate"), "give an endpoint `tls: starttls` or `tls: implicit`", "no probe of daemon %s sees a certificate", NameOf(d))
-	case !reloads && (len(d.GetReload()) == 0 || d.GetCertificateFile() == ""):
-		c.add(at.To("reload_certificate"), "give `certificate_file`, `key_file` and `reload`, a command that cuts no session", "the agent does not know how to reload daemon %s", NameOf(d))
+		c.add(asks, "give an endpoint `tls: starttls` or `tls: implicit`", "no probe of daemon %s sees a certificate", NameOf(d))
+	case !reloads && (!hasCommand || d.GetCertificateFile() == ""):
+		c.add(asks, "give `certificate_file`, `key_file` and `reload`, a command that cuts no session", "the agent does not know how to reload daemon %s", NameOf(d))
 	}
 }
 

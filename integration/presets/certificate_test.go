@@ -25,8 +25,8 @@ func TestTheAgentFindsAndReloadsTheCertificatesOfDebian13(t *testing.T) {
 	c := cluster.New(t, cluster.Options{Host: netns.Hub, Members: 1})
 	on := network.Host()
 	h := systemd.BootFrom(t, root, on, withDaemons(files(t, c, on.Address), fmt.Sprintf(`daemons:
-  - {preset: dovecot, storage: local, reload_certificate: true, services: [{name: imap, endpoints: [{host: %[1]s, port: 993, tls: implicit}]}]}
-  - {preset: postfix, reload_certificate: true, services: [{name: smtp-inbound, endpoints: [{host: %[1]s, port: 25, tls: starttls}]}]}
+  - {preset: dovecot, storage: local, services: [{name: imap, endpoints: [{host: %[1]s, port: 993, tls: implicit}]}]}
+  - {preset: postfix, services: [{name: smtp-inbound, endpoints: [{host: %[1]s, port: 25, tls: starttls}]}]}
 `, on.Address)))
 	renew := func(left time.Duration) {
 		pair := testcert.New(left)

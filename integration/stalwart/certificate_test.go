@@ -36,7 +36,7 @@ func TestCertificatesOfStalwartExpireAndAreRenewed(t *testing.T) {
 			n.Within = func(argv ...string) []string {
 				return within(slices.Concat([]string{"unshare", "-m", "sh", "-c", `mount --bind "$0" "$0/.." && exec "$@"`, own}, argv)...)
 			}
-			d.ReloadCertificate, slice.Find(d.Services, (*filev1.ServiceConfig).GetName, "imap").Endpoints[0].Tls = new(true), v1.Tls_TLS_STARTTLS
+			slice.Find(d.Services, (*filev1.ServiceConfig).GetName, "imap").Endpoints[0].Tls = v1.Tls_TLS_STARTTLS
 			nodes = append(nodes, renewal.Node{ID: n.ID, Address: n.Host, Dir: own})
 		},
 	})

@@ -37,7 +37,7 @@ func (s *fixture) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 			"smtpd_tls_security_level=may", "smtpd_tls_chain_files="+key+","+certificate).Run())
 		smtp.Name, smtp.Preset = "postfix", "postfix"
 		for _, d := range []*filev1.DaemonConfig{imap, smtp} {
-			d.ReloadCertificate, d.Services[0].Endpoints[0].Tls = new(true), v1.Tls_TLS_STARTTLS
+			d.Services[0].Endpoints[0].Tls = v1.Tls_TLS_STARTTLS
 		}
 	}
 }

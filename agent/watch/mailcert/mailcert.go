@@ -38,11 +38,17 @@ type Config struct {
 	// Reloads is true if a renewal causes a reload. MayReload returns why that must wait, or nil.
 	Reloads   bool
 	MayReload func() error
+	// ByDefault means that the operator has not asked for reloads. An obstacle is then reported only
+	// while the daemon serves an older certificate.
+	ByDefault bool
 	// ProbedWithin is the longest time between two probes of a port that serves.
 	ProbedWithin time.Duration
 	// Report gets all certificates. It is called often, and must not call the Watch.
 	Report func([]*v1.MailCertificate)
 }
+
+// isDemanded reports whether the operator relies on reloads.
+func (c Config) isDemanded() bool { return c.Reloads && !c.ByDefault }
 
 // Watch follows the certificates of one daemon.
 type Watch struct {
@@ -89,7 +95,7 @@ func (w *Watch) update(change func()) []verdict {
 	for _, v := range w.verdicts {
 		if v.report.GetFileIsNewer() {
 			v.report.ReloadError, v.report.ReloadDiagnosis = diagnosis.Of(cmp.Or(v.obstacle(harmful), w.reloadError)).Stored()
-		} else if v.report != nil {
+		} else if v.report != nil && !w.cfg.ByDefault {
 			v.report.ReloadError, v.report.ReloadDiagnosis = diagnosis.Of(w.reloadError).Stored()
 		}
 	}
@@ -110,7 +116,7 @@ type settings struct {
 
 func (w *Watch) ask(ctx context.Context) settings {
 	s := settings{asked: time.Now(), served: w.serves()}
-	if s.names, s.err = w.cfg.Daemon.files(ctx, w.cfg.Endpoints); w.cfg.Reloads {
+	if s.names, s.err = w.cfg.Daemon.files(ctx, w.cfg.Endpoints); w.cfg.isDemanded() {
 		s.unsafe = w.cfg.Daemon.cutsSessions(ctx)
 	}
 	return s
@@ -122,7 +128,7 @@ func (w *Watch) Once(ctx context.Context) {
 		return
 	}
 	is := w.ask(ctx)
-	files := parseAll(readAll(is.names, is.err), nil, w.cfg.Reloads)
+	files := parseAll(readAll(is.names, is.err), nil, w.cfg.isDemanded())
 	w.update(func() { w.facts.files, w.reloadError = files, is.unsafe })
 	for range mostAtOnce {
 		w.shakeHands(ctx)
@@ -149,7 +155,7 @@ func (w *Watch) Run(ctx context.Context) {
 				failure = cmp.Or(w.follow(ctx, &tried), failure)
 			}
 		case inForce == nil || reflect.DeepEqual(now, last):
-			files := parseAll(now, w.facts.files, w.cfg.Reloads)
+			files := parseAll(now, w.facts.files, w.cfg.isDemanded())
 			inForce, tried = now, tried.after(w.facts.files, files)
 			w.update(func() { w.facts.files = files })
 		default:

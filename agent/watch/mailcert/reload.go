@@ -48,6 +48,16 @@ func harm(verdicts []verdict) error {
 	return nil
 }
 
+// unproven returns an error if a reload would read a file that the agent cannot prove good.
+func unproven(files []*file) error {
+	for _, f := range files {
+		if fault := parse(f.content, true).fault; fault != "" && f.LoadedBy == "" {
+			return diagnosis.Errorf("the agent cannot test %s: %s; fix: reload the daemon yourself", f.Certificate, fault)
+		}
+	}
+	return nil
+}
+
 // obstacle returns why a reload is not the fix for a newer file, or nil. harm is that of all files.
 func (v verdict) obstacle(harm error) error {
 	if v.file.LoadedBy != "" {
@@ -90,6 +100,9 @@ func (w *Watch) follow(ctx context.Context, tried *attempt) error {
 func (w *Watch) reload(ctx context.Context, last *attempt) error {
 	if time.Since(last.at) >= reloadEvery {
 		if err := w.cfg.MayReload(); err != nil {
+			return err
+		}
+		if err := unproven(w.facts.files); err != nil {
 			return err
 		}
 		if err := w.cfg.Daemon.cutsSessions(ctx); err != nil {

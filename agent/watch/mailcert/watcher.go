@@ -45,9 +45,12 @@ func configOf(d watch.Daemon) Config {
 	own.Source, _ = mailserver.As[Source](d.Server)
 	own.Reloader, _ = mailserver.As[Reloader](d.Server)
 	own.Guard, _ = mailserver.As[ReloadGuard](d.Server)
+	knowsReload := own.Reloader != nil || len(d.Config.GetReload()) > 0
+	byDefault := d.Config.ReloadCertificate == nil && knowsReload
 	return Config{
 		Endpoints: Secure(d.Spec.Endpoints(nil)), Chain: d.Prober.Chain, Daemon: own,
-		Reloads: d.Config.GetReloadCertificate(), ProbedWithin: d.Host.ProbeInterval + 2*probe.Timeout,
+		Reloads: d.Config.GetReloadCertificate() || byDefault, ByDefault: byDefault,
+		ProbedWithin: d.Host.ProbeInterval + 2*probe.Timeout,
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 
 const bound = 2 * time.Minute
 
-// Node is a mail host. Its daemons have `reload_certificate`, and read the files in Dir.
+// Node is a mail host. Its daemons read the files in Dir.
 type Node struct{ ID, Address, Dir string }
 
 // Site is a cluster with valid certificates, in which First and Second serve IMAP, and Spare runs nothing.
