@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/agent/daemon"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -15,6 +16,9 @@ import (
 // EndWithin is the longest time over which all sessions of a service are ended. The final phase
 // of a drain lasts a tenth of the drain timeout, but at most EndWithin.
 const EndWithin = 30 * time.Second
+
+// externalDriver is the driver of a daemon that something else starts and stops.
+const externalDriver = "external"
 
 // Drain has the facts about the drain of a service. The zero value means that none has begun.
 type Drain struct {
@@ -56,7 +60,14 @@ func (d Daemon) drain(s Service) Choice {
 	// Some drivers cannot refuse new sessions. For them, a service counts as closed after
 	// a successful Set with the mode Closed.
 	closed := s.Is.Mode == daemon.Closed || d.Last.Want[s.Name] == daemon.Closed && d.Last.Why == ""
-	return Choice{Mode: daemon.Closed, Drains: true, Drained: closed && over}
+	return Choice{Mode: daemon.Closed, Drains: true, Drained: closed && over && !s.deliversOn()}
+}
+
+// deliversOn reports whether a daemon that the agent does not stop has a delivery in progress. Its operator
+// stops it once it is drained, which could send that message twice. So no deadline ends this wait.
+func (s Service) deliversOn() bool {
+	isSending := s.Name == node.Outbound && s.Claim.GetTask() && s.Claim.GetDriver() == externalDriver
+	return isSending && s.Is.Sessions != nil && *s.Is.Sessions > 0
 }
 
 // busyAgain reports whether the stop must wait, because a session has become busy since the

@@ -47,3 +47,21 @@ func TestADaemonThatCannotCountWhileStoppedStartsForItsKeptMail(t *testing.T) {
 		t.Error("an empty queue has kept mail")
 	}
 }
+
+func TestAContainerIsNotDrainedDuringADelivery(t *testing.T) {
+	for name, c := range map[string]struct {
+		driver     string
+		deliveries uint32
+		drained    bool
+	}{
+		"a delivery":               {"external", 1, false},
+		"none":                     {"external", 0, true},
+		"the agent stops Stalwart": {"stalwart", 1, true}, // that stop has its own wait
+	} {
+		sends := func(s *Service) { s.Claim.Task, s.Claim.Driver, s.Is.Sessions = true, c.driver, &c.deliveries }
+		d := with(has("smtp-outbound", Request{Wanted: v1.Wanted_WANTED_DRAINING}, closed, drainsFor(-time.Hour, 0), sends))
+		if got := Step(d).Choices["smtp-outbound"]; got.Drained != c.drained {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

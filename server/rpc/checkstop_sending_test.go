@@ -62,3 +62,21 @@ func TestAContainerThatGivesUpSendingNeedsNoConsent(t *testing.T) {
 		}
 	}
 }
+
+func TestADrainedContainerMayNotStopDuringADelivery(t *testing.T) {
+	for _, deliveries := range []uint32{0, 1} {
+		l, claims := serve(t), fixture.Claims("smtp-outbound")
+		out := claims.GetServices()[0]
+		out.Daemon, out.Driver, out.Storage, out.Task, out.AlwaysOn = "mail", "external", "pg", true, true
+		l.log.RegisterAs("n", fixture.Instance("n"), claims)
+		l.log.Must(fsm.Command(&storev1.ReportNode{
+			Id: "n", Instance: fixture.Instance("n"), ReportedGeneration: l.node("n").GetGeneration(),
+			Reports: []*v1.ServiceReport{{Service: "smtp-outbound", State: v1.ServiceState_SERVICE_STATE_STOPPED, Sessions: &deliveries, QueuedMessages: new(uint32)}},
+			Daemons: []*v1.DaemonReport{{Name: "mail", Software: "stalwart", Running: true}},
+		}))
+		answer, err := l.nodes().CheckStop(t.Context(), &v1.CheckStopRequest{Nodes: []string{"n"}})
+		if l.must(err); answer.GetOk() != (deliveries == 0) {
+			t.Errorf("with %d deliveries: %v", deliveries, answer)
+		}
+	}
+}

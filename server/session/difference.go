@@ -48,12 +48,21 @@ func compare(known, r *v1.ServiceReport) difference {
 		return diffState
 	case same(known.Sessions, r.Sessions) && same(known.QueuedMessages, r.QueuedMessages):
 		return diffNone
+	case beginsAfterDrain(known, r):
+		return diffState
 	case r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING:
 		return diffTexts
 	case farApart(known.Sessions, r.Sessions), farApart(known.QueuedMessages, r.QueuedMessages):
 		return diffCounts
 	}
 	return diffNone
+}
+
+// beginsAfterDrain reports whether a stopped service has begun a delivery. A drained Stalwart still takes
+// mail from its queue now and then, and its host must not be told that it may stop meanwhile.
+func beginsAfterDrain(known, r *v1.ServiceReport) bool {
+	isStopped := r.GetService() == node.Outbound && r.GetState() == v1.ServiceState_SERVICE_STATE_STOPPED
+	return isStopped && known.GetSessions() == 0 && r.GetSessions() > 0
 }
 
 // farApart reports whether one count is more than twice the other, or only one of
