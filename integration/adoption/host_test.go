@@ -128,6 +128,7 @@ func stalwart(t *testing.T, dir, path string, on *netns.Host, number int) *host 
 	h.start(t, []string{"FAKE_STORE=" + store, "STALWART_HOSTNAME=" + hostname, "STALWART_RECOVERY_ADMIN=admin:" + daemons.Password}, path, "--config", config)
 	h.daemon = &filev1.DaemonConfig{Driver: "stalwart", Storage: "postgresql-1", Services: h.serves(), Stalwart: &filev1.StalwartConfig{
 		Program: path, Config: config, Hostname: hostname, Admin: "admin", PasswordFile: filepath.Join(dir, "password"), Env: map[string]string{"FAKE_STORE": store},
+		AllowRecoveryAdmin: true, // the store has no domain
 	}}
 	return h
 }

@@ -70,7 +70,7 @@ func (s *testbed) runStalwart(dir string, nodes []cluster.Node, mode v1.ChangeMo
 			Check: &filev1.CheckConfig{Interval: durationpb.New(time.Second)},
 			Stalwart: &filev1.StalwartConfig{
 				Program: s.program, Config: config, Hostname: n.ID + ".example.test",
-				Admin: "admin", PasswordFile: secret, Env: map[string]string{"FAKE_STORE": store},
+				Admin: "admin", PasswordFile: secret, Env: map[string]string{"FAKE_STORE": store}, AllowRecoveryAdmin: true,
 			},
 		}}
 	}

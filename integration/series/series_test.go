@@ -90,7 +90,7 @@ func newFixture(t *testing.T, versions map[string]string) *fixture {
 		a := s.AddAgent(cluster.Node{ID: node})
 		s.must(os.WriteFile(a.Config, fmt.Appendf(nil, "node: %s\ndir: %s\nmembers: [%s]\nprobe_interval: 500ms\ndaemons:\n"+
 			"  - {driver: stalwart, storage: pg, change_mode: restart, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: %d}]}],\n"+
-			"     stalwart: {program: %s, config: %s, hostname: %[1]s.example.test, admin: admin, password_file: %[7]s/password, management_port: %[8]d, env: {FAKE_STORE: %[7]s/store-%[1]s}}}\n",
+			"     stalwart: {program: %s, config: %s, hostname: %[1]s.example.test, admin: admin, allow_recovery_admin: true, password_file: %[7]s/password, management_port: %[8]d, env: {FAKE_STORE: %[7]s/store-%[1]s}}}\n",
 			node, a.Data, s.Members[0].Address, port, s.program(node), config, s.dir, port+1), 0o600))
 		a.Start()
 		s.Agents[node] = a

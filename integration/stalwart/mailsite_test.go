@@ -150,6 +150,8 @@ func newMailSite(t *testing.T, network *netns.Network, o scenario) *mailSite {
 		node.Daemons = []*filev1.DaemonConfig{{
 			Driver: "stalwart", Storage: "postgresql", ChangeMode: o.mode, Services: services, Stalwart: s.servers.config(i + 1),
 		}}
+		// Most tests create their users with that login. A release has no such key, and needs addAdmin.
+		node.Daemons[0].Stalwart.AllowRecoveryAdmin = o.release == ""
 		all = append(all, node)
 		if o.node != nil {
 			o.node(&all[i])

@@ -174,6 +174,7 @@ func TestAClusterOf050UpgradesRosterAndThenStalwart(t *testing.T) {
 	s, _ := scenario{
 		nodes: 3, mode: v1.ChangeMode_CHANGE_MODE_GATE, model: "unified", as: program.PinnedBy050, upgradesStalwart: true,
 		release: "0.5.0", users: users(4), noRetries: true,
+		settings: func(now program.Settings) error { _, err := addAdmin(now); return err },
 	}.start(t)
 	if s == nil {
 		return

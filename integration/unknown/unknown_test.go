@@ -99,7 +99,7 @@ var subjects = map[string]subject{
 		ways: map[string]way{"health": toolNeverWorks, "sessions": inMemory, "queue": inMemory, "deliveries": inMemory, "unit": inMemory},
 	},
 	"stalwart": {
-		config: "driver: stalwart, change_mode: restart, stalwart: {program: @stalwart, config: @dir/config.json, hostname: mail.example.test, admin: admin, " +
+		config: "driver: stalwart, change_mode: restart, stalwart: {program: @stalwart, config: @dir/config.json, hostname: mail.example.test, admin: admin, allow_recovery_admin: true, " +
 			"password_file: @dir/password, management_port: @manage, env: {FAKE_STORE: @dir/store}}",
 		service: "submission", more: ", {name: smtp-outbound}",
 		files: map[string]string{"password": password, "config.json": stalwartConfig},

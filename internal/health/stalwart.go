@@ -11,6 +11,10 @@ import (
 // stalwart is the name of that software in claims and reports.
 const stalwart = "stalwart"
 
+// RecoveryAdmin is the code of an agent's warning that its login is Stalwart's recovery administrator,
+// which can open every mailbox from the network.
+const RecoveryAdmin = "STALWART_RECOVERY_ADMIN"
+
 // HasStalwart reports whether a daemon of a node is a Stalwart, whichever driver runs it.
 func HasStalwart(n *v1.Node) bool {
 	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetDriver() == stalwart }) ||

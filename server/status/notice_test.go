@@ -7,6 +7,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/mail/taskreload"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -54,6 +56,16 @@ func TestARefusedReloadIsTheFirstNote(t *testing.T) {
 	})
 	s := of(log.Machine.State())
 	if first := s.GetFindings()[0].GetCause(); first.GetArgs()["warning"] != taskreload.Fails || s.GetState() != ok {
+		t.Errorf("%v: %v", s.GetState(), s.GetFindings())
+	}
+}
+
+func TestARecoveryAdministratorPages(t *testing.T) {
+	log := serving(t)
+	report(log, "n-1", func(r *storev1.ReportNode) {
+		r.Reports[0].Notices = []*v1.Notice{{Code: health.RecoveryAdmin, Advice: true}}
+	})
+	if s := of(log.Machine.State()); s.GetState() == ok || !slices.ContainsFunc(s.GetFindings(), explain.Unsafe) {
 		t.Errorf("%v: %v", s.GetState(), s.GetFindings())
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"roster/internal/diagnosis"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/mail/taskreload"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -38,6 +39,10 @@ func (t *sources) notice(notice node.Notice) *problem {
 	effect, isUnsafe := unsafeNotices[notice.GetCode()]
 	p := faultIf(isUnsafe || notice.MayHideFailure() && !node.Observes(n), notice.Reason())
 	p.Planned, p.Priority = t.f.away[notice.Node], late
+	if notice.GetCode() == health.RecoveryAdmin {
+		p = fault(notice.Reason())
+		p.Effects = present(reasons.New(reasons.EffectExposed))
+	}
 	p.Shown = reasons.OfNotice(notice.Notice, "", reasons.List(notice.Services))
 	p.Shown.Args["nodes"] = notice.Node
 	p.Alike = problems.Except(p.Shown, "nodes")

@@ -58,6 +58,7 @@ func TestRostersLoginWorksFromTheHostAlone(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	n, web := imapNode(t, func(s settings) { s.users("ann") })
+	n.config.AllowRecoveryAdmin = false
 	d := n.driver()
 	n.set(d, imapOpen)
 	n.works(d)
@@ -72,7 +73,7 @@ func TestRostersLoginWorksFromTheHostAlone(t *testing.T) {
 	}
 }
 
-func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
+func TestAnAllowedRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
 	var domain string
@@ -91,8 +92,8 @@ func TestTheRecoveryAdministratorStaysUntilThereIsAnother(t *testing.T) {
 		n.set(d, imapOpen)
 		n.works(d)
 	}
-	if status(web, "admin") != http.StatusOK || !warns(n.observe(d), control.WarnRecoveryAdmin) {
-		t.Fatalf("the operator is locked out, or not warned: %+v", n.observe(d))
+	if status(web, "admin") != http.StatusOK || warns(n.observe(d), control.WarnRecoveryAdmin) {
+		t.Fatalf("the operator is locked out, or warned of their own choice: %+v", n.observe(d))
 	}
 	n.manage().account(domain, "admin", "Admin", "the operator's own 7 words")
 	if err := d.Replace(t.Context()); err != nil {

@@ -26,7 +26,7 @@ import (
 
 // Home is the entry for the table of mail servers.
 var Home = mailserver.Home{
-	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{local.InheritedFile},
+	Name: "stalwart", HeaderOptional: true, DriverFiles: []string{local.InheritedFile, control.LoginFile},
 	Describes: func(d *filev1.DaemonConfig) bool { return d.GetStalwart() != nil },
 	New:       func(d mailserver.Daemon) any { return server{d.Driver} },
 }

@@ -99,6 +99,7 @@ func New(spec daemon.Spec, c *filev1.StalwartConfig, restart bool) (*Driver, err
 		Config: c, Spec: spec, Facts: facts, UID: os.Getuid(), GID: os.Getgid(),
 		Overlap: facts.SharedStore && !restart, OnePort: local.OnOnePort(spec.Services),
 	})
+	d.control.ReadLoginRecord()
 	d.local.StartFiles = d.control.FilesOfStart
 	err = errors.Join(err, d.local.FindUser())
 	if err == nil {

@@ -40,7 +40,9 @@ func Around(inner daemon.Driver, spec daemon.Spec, c *filev1.StalwartConfig, sha
 	if err := cmp.Or(checkForeignTasks(spec.Names()), checkConfig(spec, c, facts)); err != nil {
 		return nil, fmt.Errorf("daemon %s: %w", spec.Name, err)
 	}
-	return &Foreign{inner, newDriver(&local.Stalwart{Config: c, Spec: spec, Facts: facts})}, nil
+	d := newDriver(&local.Stalwart{Config: c, Spec: spec, Facts: facts})
+	d.control.EndInheritedRecovery() // for a later takeover
+	return &Foreign{inner, d}, nil
 }
 
 // checkForeignTasks returns an error for tasks that another driver cannot have.

@@ -95,6 +95,7 @@ func newHost(t *testing.T, spec daemon.Spec, version string) *node {
 	n.config = &filev1.StalwartConfig{
 		Program: n.server.Path, Config: filepath.Join(dir, "config.json"), Admin: "admin", PasswordFile: filepath.Join(dir, "password"),
 		ManagementPort: twoPorts(t), Env: map[string]string{"FAKE_STORE": n.store},
+		AllowRecoveryAdmin: true, // most stores here have no domain
 	}
 	if stack := os.Getenv("RUST_MIN_STACK"); stack != "" { // a program without optimisation needs it
 		n.config.Env["RUST_MIN_STACK"] = stack

@@ -24,6 +24,9 @@ func (ctl *Control) StartFault(ctx context.Context, p local.Process, variables m
 	if err = cmp.Or(err, unreadable, ctl.jsonFault()); err != nil || p.PID == 0 {
 		return err
 	}
+	if err := ctl.domainFault(ctx, p); err != nil {
+		return err
+	}
 	a := ctl.processAPI(ctx, p)
 	all, err := a.listeners(ctx)
 	a.mu.Lock()

@@ -35,6 +35,8 @@ type Control struct {
 	lookups   occasional[error]
 	// shardTotal is the number of shards for push in Stalwart's settings when they were last read, or 0.
 	shardTotal atomic.Uint32
+	// inheritsRecovery is as in LoginFile.
+	inheritsRecovery atomic.Bool
 }
 
 // New returns the control of a Stalwart.

@@ -35,11 +35,21 @@ func recoveryAdmin(user, password string) string {
 // ensureLogin gives Roster a login, and returns the variables that a new process needs for it.
 //
 // The login is an account that the operator made, or one that works from loopback only. That
-// one is named `stalwart.admin`, or after the node if the name has another password. The
-// recovery administrator, which works from anywhere, remains in two cases: the operator may
-// depend on it because the cluster is not new and has no administrator, or Stalwart creates
-// no account.
+// one is named `stalwart.admin`, or after the node if the name has another password. If
+// Stalwart creates no account, only the recovery administrator is left; see recoveryLogin.
 func (ctl *Control) ensureLogin(ctx context.Context, a api, isNew bool) (env []string, err error) {
+	env, err = ctl.ensureAccount(ctx, a, isNew)
+	switch {
+	case errors.Is(err, ErrNoAccount):
+		return ctl.recoveryLogin(err)
+	case err == nil:
+		ctl.EndInheritedRecovery()
+	}
+	return env, err
+}
+
+// ensureAccount is ensureLogin without the recovery administrator. It may return ErrNoAccount.
+func (ctl *Control) ensureAccount(ctx context.Context, a api, isNew bool) (env []string, err error) {
 	login := strings.ToLower(ctl.Config.GetAdmin())
 	password, err := admin.ReadPassword(ctl.Config.GetPasswordFile())
 	works := func(user string) bool {
@@ -48,11 +58,13 @@ func (ctl *Control) ensureLogin(ctx context.Context, a api, isNew bool) (env []s
 	if err != nil || works(login) {
 		return nil, err
 	}
-	recovery := []string{recoveryAdmin(login, password)}
 	name, domainName, _ := strings.Cut(login, "@")
 	domain, resolves, err := a.Domain(ctx, domainName)
-	if err != nil || domain == nil {
-		return recovery, err
+	if err != nil {
+		return nil, err
+	}
+	if domain == nil {
+		return nil, errNoDomain
 	}
 	perNode := "roster-" + strings.ToLower(ctl.NodeName())
 	env = []string{local.LoginVariable + "=" + perNode + "@" + domain.Text("name")}
@@ -60,8 +72,12 @@ func (ctl *Control) ensureLogin(ctx context.Context, a api, isNew bool) (env []s
 		return env, nil
 	}
 	accounts, err := a.All(ctx, registry.Account)
-	if err != nil || !isNew && !slices.ContainsFunc(accounts, administers) {
-		return recovery, err
+	if err != nil {
+		return nil, err
+	}
+	// An operator without an account of their own may use the recovery administrator too.
+	if ctl.Config.GetAllowRecoveryAdmin() && !isNew && !slices.ContainsFunc(accounts, administers) {
+		return nil, ErrNoAccount
 	}
 	credentials := object{"0": object{"@type": "Password", "secret": hashed(password), "allowedIps": object{"127.0.0.1": true, "::1": true}}}
 	create := func(name string) error {
@@ -81,10 +97,7 @@ func (ctl *Control) ensureLogin(ctx context.Context, a api, isNew bool) (env []s
 	} else {
 		err = create(perNode)
 	}
-	if errors.Is(err, registry.ErrDeclined) { // for example, because the accounts come from LDAP
-		return recovery, nil
-	}
-	return env, err
+	return env, withoutAccount(err)
 }
 
 // administers reports whether an account can log in as an administrator of the whole cluster.

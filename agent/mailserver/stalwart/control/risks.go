@@ -10,14 +10,17 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/mailserver/stalwart/local"
 	"roster/internal/diagnosis"
+	"roster/internal/health"
 )
 
 // WarnRecoveryAdmin means that Roster's login also works from the network.
-const WarnRecoveryAdmin = "STALWART_RECOVERY_ADMIN"
+const WarnRecoveryAdmin = health.RecoveryAdmin
 
-// errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator.
+// errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator,
+// although the operator has not allowed that.
 var errRecoveryAdmin = diagnosis.Errorf("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
-	"fix: create an account with a password and the role Admin in Stalwart, then run `roster node drain` and `roster node undrain`")
+	"fix: run `roster node drain NODE --wait` and `roster node undrain NODE`, so that the next start creates an account. " +
+	"If Stalwart takes its accounts from LDAP, first name an administrator in `stalwart.admin`, or set `stalwart.allow_recovery_admin: true`")
 
 // AddRisks adds the warnings of a process, and its shards of push.
 func (ctl *Control) AddRisks(ctx context.Context, p local.Process, o *daemon.Observation) {
@@ -41,7 +44,7 @@ func (ctl *Control) AddRisks(ctx context.Context, p local.Process, o *daemon.Obs
 // warnings returns the risks of a running process, by code.
 func (ctl *Control) warnings(ctx context.Context, p local.Process, a processAPI) map[string]error {
 	found := make(map[string]error)
-	if p.Ours() && p.Environment(recoveryVariable) != "" {
+	if p.Ours() && p.Environment(recoveryVariable) != "" && !ctl.Config.GetAllowRecoveryAdmin() {
 		found[WarnRecoveryAdmin] = errRecoveryAdmin
 	}
 	if err := ctl.headerMismatch(ctx, a); err != nil {

@@ -37,6 +37,9 @@ func (ctl *Control) TryStart(ctx context.Context, p local.Process) error {
 	if err != nil {
 		return err
 	}
+	if err := ctl.tryAccount(ctx, p); err != nil {
+		return err
+	}
 	tried := ctl
 	if !ctl.Facts.SharedStore { // p has locked its files
 		empty, remove, err := ctl.WithEmptyStore(p)
