@@ -168,6 +168,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.UserReport.gave_up":                     {schema: schema.Sixth},
 
 	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
+
+	"roster.store.v1.ApplyTopology.allow_end": {schema: schema.Sixth},
+	"roster.v1.Node.settings_changes":         {schema: schema.Sixth},
+	"roster.v1.TopologyRevision.schema":       {schema: schema.Sixth},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -9,7 +9,7 @@ func Copy(n *v1.Node) *v1.Node {
 		Id: n.GetId(), Instance: n.GetInstance(), Claims: n.GetClaims(), Settings: n.GetSettings(),
 		Region: n.GetRegion(), Zone: n.GetZone(), Labels: n.GetLabels(), Capacity: n.GetCapacity(),
 		State: n.GetState(), StateChangeTime: n.GetStateChangeTime(),
-		Assignments: n.GetAssignments(), Generation: n.GetGeneration(),
+		Assignments: n.GetAssignments(), Generation: n.GetGeneration(), SettingsChanges: n.GetSettingsChanges(),
 		Reports: n.GetReports(), ReportedGeneration: n.GetReportedGeneration(),
 		AgentVersion: n.GetAgentVersion(), AgentCapability: n.GetAgentCapability(), RegisterTime: n.GetRegisterTime(),
 		Index: n.GetIndex(), AssignmentIndex: n.GetAssignmentIndex(),

@@ -877,8 +877,11 @@ type Node struct {
 	StateChangeTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=state_change_time,json=stateChangeTime,proto3" json:"state_change_time,omitempty"`
 	// All assignments of the node, sorted by service.
 	Assignments []*Assignment `protobuf:"bytes,11,rep,name=assignments,proto3" json:"assignments,omitempty"`
-	// Increased each time the set changes.
+	// Increased each time the set or the settings change.
 	Generation uint64 `protobuf:"varint,12,opt,name=generation,proto3" json:"generation,omitempty"`
+	// How often the settings have changed since the set last did. The agent is not
+	// told of these, so its set has the generation minus this number.
+	SettingsChanges uint64 `protobuf:"varint,80,opt,name=settings_changes,json=settingsChanges,proto3" json:"settings_changes,omitempty"`
 	// The agent's last reports, sorted by service.
 	Reports []*ServiceReport `protobuf:"bytes,13,rep,name=reports,proto3" json:"reports,omitempty"`
 	// The generation of the set that the agent last reported.
@@ -1063,6 +1066,13 @@ func (x *Node) GetAssignments() []*Assignment {
 func (x *Node) GetGeneration() uint64 {
 	if x != nil {
 		return x.Generation
+	}
+	return 0
+}
+
+func (x *Node) GetSettingsChanges() uint64 {
+	if x != nil {
+		return x.SettingsChanges
 	}
 	return 0
 }
@@ -3442,7 +3452,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xcd\f\n" +
+	"refuseTime\"\xf8\f\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3458,7 +3468,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vassignments\x18\v \x03(\v2\x15.roster.v1.AssignmentR\vassignments\x12\x1e\n" +
 	"\n" +
 	"generation\x18\f \x01(\x04R\n" +
-	"generation\x122\n" +
+	"generation\x12)\n" +
+	"\x10settings_changes\x18P \x01(\x04R\x0fsettingsChanges\x122\n" +
 	"\areports\x18\r \x03(\v2\x18.roster.v1.ServiceReportR\areports\x12/\n" +
 	"\x13reported_generation\x18\x0e \x01(\x04R\x12reportedGeneration\x12#\n" +
 	"\ragent_version\x18\x0f \x01(\tR\fagentVersion\x12?\n" +

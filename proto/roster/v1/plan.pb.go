@@ -1074,7 +1074,7 @@ type Plan struct {
 	// The nodes of every pool after the plan.
 	Slots []*Slot `protobuf:"bytes,8,rep,name=slots,proto3" json:"slots,omitempty"`
 	// The flags that a request must set to apply this plan: allow_stop,
-	// allow_shortage, allow_below_floor.
+	// allow_end, allow_shortage, allow_below_floor.
 	Needs []string `protobuf:"bytes,9,rep,name=needs,proto3" json:"needs,omitempty"`
 	// The stand-ins after the plan.
 	StandIns []*StandIn `protobuf:"bytes,10,rep,name=stand_ins,json=standIns,proto3" json:"stand_ins,omitempty"`
@@ -1094,8 +1094,11 @@ type Plan struct {
 	MaxDuration *durationpb.Duration `protobuf:"bytes,16,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
 	// An estimate of how long it takes with the sessions that the nodes have now.
 	ExpectedDuration *durationpb.Duration `protobuf:"bytes,17,opt,name=expected_duration,json=expectedDuration,proto3" json:"expected_duration,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The services and the DNS zone that end with this plan. A request must list
+	// them in allow_end.
+	Ends          []string `protobuf:"bytes,18,rep,name=ends,proto3" json:"ends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Plan) Reset() {
@@ -1236,6 +1239,13 @@ func (x *Plan) GetMaxDuration() *durationpb.Duration {
 func (x *Plan) GetExpectedDuration() *durationpb.Duration {
 	if x != nil {
 		return x.ExpectedDuration
+	}
+	return nil
+}
+
+func (x *Plan) GetEnds() []string {
+	if x != nil {
+		return x.Ends
 	}
 	return nil
 }
@@ -1952,7 +1962,7 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12)\n" +
-	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xa3\x06\n" +
+	"\x06reason\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\x06reason\"\xb7\x06\n" +
 	"\x04Plan\x12\x14\n" +
 	"\x05basis\x18\x01 \x01(\tR\x05basis\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12%\n" +
@@ -1971,7 +1981,8 @@ const file_roster_v1_plan_proto_rawDesc = "" +
 	"\x06unkept\x18\x0e \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12+\n" +
 	"\anotices\x18\x0f \x03(\v2\x11.roster.v1.ReasonR\anotices\x12<\n" +
 	"\fmax_duration\x18\x10 \x01(\v2\x19.google.protobuf.DurationR\vmaxDuration\x12F\n" +
-	"\x11expected_duration\x18\x11 \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\x1a>\n" +
+	"\x11expected_duration\x18\x11 \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\x12\x12\n" +
+	"\x04ends\x18\x12 \x03(\tR\x04ends\x1a>\n" +
 	"\x10LowestReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xcc\x02\n" +

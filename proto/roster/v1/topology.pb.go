@@ -793,13 +793,14 @@ type Service struct {
 	// Labels that every node must have to serve it, also as a stand-in.
 	Requires map[string]*LabelValues `protobuf:"bytes,5,rep,name=requires,proto3" json:"requires,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// A draining node ends sessions that carried no data for this time. Not for
-	// SMTP, submission, LMTP and POP3. Default: they keep drain_timeout.
+	// SMTP, submission, LMTP and POP3. Default: 30s for imap. The sessions of
+	// other services keep drain_timeout.
 	DrainIdle *durationpb.Duration `protobuf:"bytes,6,opt,name=drain_idle,json=drainIdle,proto3" json:"drain_idle,omitempty"`
 	// For smtp-outbound: the domains of the senders. A node begins to send only if
 	// it has a PTR record, and the SPF record of each domain allows it.
 	Domains []string `protobuf:"bytes,7,rep,name=domains,proto3" json:"domains,omitempty"`
 	// Nodes above their share end quiet sessions, so that these clients move to
-	// emptier nodes. It needs drain_idle.
+	// emptier nodes. It needs drain_idle, which imap has by default.
 	RebalanceSessions bool `protobuf:"varint,8,opt,name=rebalance_sessions,json=rebalanceSessions,proto3" json:"rebalance_sessions,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -985,7 +986,7 @@ type Policy struct {
 	// How to try a new topology on a few nodes first. Default: no trial.
 	Rollout *RolloutPolicy `protobuf:"bytes,9,opt,name=rollout,proto3" json:"rollout,omitempty"`
 	// How long a draining service still accepts new sessions, so that load
-	// balancers and DNS can react. Default 5s.
+	// balancers and DNS can react. Default 5s; with dns, 5s more than its ttl.
 	DrainDelay    *durationpb.Duration `protobuf:"bytes,10,opt,name=drain_delay,json=drainDelay,proto3" json:"drain_delay,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1244,7 +1245,9 @@ type TopologyRevision struct {
 	// Raft index of the entry that accepted it.
 	Index uint64 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
 	// After a rollback, the revision whose content this one repeats. Otherwise 0.
-	RollbackOf    uint64 `protobuf:"varint,7,opt,name=rollback_of,json=rollbackOf,proto3" json:"rollback_of,omitempty"`
+	RollbackOf uint64 `protobuf:"varint,7,opt,name=rollback_of,json=rollbackOf,proto3" json:"rollback_of,omitempty"`
+	// The schema whose defaults it has. 0: those of schemas 1 to 5.
+	Schema        uint32 `protobuf:"varint,8,opt,name=schema,proto3" json:"schema,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1324,6 +1327,13 @@ func (x *TopologyRevision) GetIndex() uint64 {
 func (x *TopologyRevision) GetRollbackOf() uint64 {
 	if x != nil {
 		return x.RollbackOf
+	}
+	return 0
+}
+
+func (x *TopologyRevision) GetSchema() uint32 {
+	if x != nil {
+		return x.Schema
 	}
 	return 0
 }
@@ -1507,16 +1517,18 @@ type ApplyTopologyRequest struct {
 	// The basis of the plan that the operator saw. The request is refused if the
 	// basis has changed.
 	Basis string `protobuf:"bytes,5,opt,name=basis,proto3" json:"basis,omitempty"`
-	// Allow the change to remove a service, or to stop more than 20 % of the
-	// assignments.
+	// Allow the change to leave mailboxes without a node, or to use more than 20 %
+	// fewer nodes.
 	AllowStop bool `protobuf:"varint,6,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	// Allow a topology that today's nodes cannot fill.
 	AllowShortage bool `protobuf:"varint,7,opt,name=allow_shortage,json=allowShortage,proto3" json:"allow_shortage,omitempty"`
 	// Allow ready nodes to fall below a floor during the change, where the plan
 	// says that the floor cannot be kept.
 	AllowBelowFloor bool `protobuf:"varint,8,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The services and the DNS zone that the change may end, as in Plan.ends.
+	AllowEnd      []string `protobuf:"bytes,9,rep,name=allow_end,json=allowEnd,proto3" json:"allow_end,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApplyTopologyRequest) Reset() {
@@ -1603,6 +1615,13 @@ func (x *ApplyTopologyRequest) GetAllowBelowFloor() bool {
 		return x.AllowBelowFloor
 	}
 	return false
+}
+
+func (x *ApplyTopologyRequest) GetAllowEnd() []string {
+	if x != nil {
+		return x.AllowEnd
+	}
+	return nil
 }
 
 // The result of the apply.
@@ -2034,12 +2053,13 @@ type RollbackTopologyRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The revision whose content is applied again.
-	Revision         uint64  `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	ExpectedRevision *uint64 `protobuf:"varint,3,opt,name=expected_revision,json=expectedRevision,proto3,oneof" json:"expected_revision,omitempty"`
-	Basis            string  `protobuf:"bytes,4,opt,name=basis,proto3" json:"basis,omitempty"`
-	AllowStop        bool    `protobuf:"varint,5,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
-	AllowShortage    bool    `protobuf:"varint,6,opt,name=allow_shortage,json=allowShortage,proto3" json:"allow_shortage,omitempty"`
-	AllowBelowFloor  bool    `protobuf:"varint,7,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
+	Revision         uint64   `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	ExpectedRevision *uint64  `protobuf:"varint,3,opt,name=expected_revision,json=expectedRevision,proto3,oneof" json:"expected_revision,omitempty"`
+	Basis            string   `protobuf:"bytes,4,opt,name=basis,proto3" json:"basis,omitempty"`
+	AllowStop        bool     `protobuf:"varint,5,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
+	AllowShortage    bool     `protobuf:"varint,6,opt,name=allow_shortage,json=allowShortage,proto3" json:"allow_shortage,omitempty"`
+	AllowBelowFloor  bool     `protobuf:"varint,7,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
+	AllowEnd         []string `protobuf:"bytes,8,rep,name=allow_end,json=allowEnd,proto3" json:"allow_end,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2121,6 +2141,13 @@ func (x *RollbackTopologyRequest) GetAllowBelowFloor() bool {
 		return x.AllowBelowFloor
 	}
 	return false
+}
+
+func (x *RollbackTopologyRequest) GetAllowEnd() []string {
+	if x != nil {
+		return x.AllowEnd
+	}
+	return nil
 }
 
 // The new revision, which has the content of the old one.
@@ -2348,7 +2375,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x14\n" +
 	"\x05zones\x18\x02 \x01(\rR\x05zones\x12\x18\n" +
 	"\aregions\x18\x03 \x01(\rR\aregions\x12\x18\n" +
-	"\amembers\x18\x04 \x01(\rR\amembers\"\x81\x02\n" +
+	"\amembers\x18\x04 \x01(\rR\amembers\"\x99\x02\n" +
 	"\x10TopologyRevision\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12/\n" +
 	"\btopology\x18\x02 \x01(\v2\x13.roster.v1.TopologyR\btopology\x12\x16\n" +
@@ -2358,7 +2385,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"createTime\x12\x14\n" +
 	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x1f\n" +
 	"\vrollback_of\x18\a \x01(\x04R\n" +
-	"rollbackOf\"\xac\x01\n" +
+	"rollbackOf\x12\x16\n" +
+	"\x06schema\x18\b \x01(\rR\x06schema\"\xac\x01\n" +
 	"\x13PlanTopologyRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\fR\x06source\x12\x1b\n" +
 	"\tfile_name\x18\x02 \x01(\tR\bfileName\x12\x14\n" +
@@ -2370,7 +2398,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\x04plan\x18\x01 \x01(\v2\x0f.roster.v1.PlanR\x04plan\x123\n" +
 	"\achanges\x18\x02 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\x12!\n" +
 	"\ftext_changed\x18\x03 \x01(\bR\vtextChanged\x128\n" +
-	"\x0eupgrade_needed\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\rupgradeNeeded\"\xba\x02\n" +
+	"\x0eupgrade_needed\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\rupgradeNeeded\"\xd7\x02\n" +
 	"\x14ApplyTopologyRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
@@ -2381,7 +2409,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12%\n" +
 	"\x0eallow_shortage\x18\a \x01(\bR\rallowShortage\x12*\n" +
-	"\x11allow_below_floor\x18\b \x01(\bR\x0fallowBelowFloorB\x14\n" +
+	"\x11allow_below_floor\x18\b \x01(\bR\x0fallowBelowFloor\x12\x1b\n" +
+	"\tallow_end\x18\t \x03(\tR\ballowEndB\x14\n" +
 	"\x12_expected_revision\"c\n" +
 	"\x15ApplyTopologyResponse\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x14\n" +
@@ -2410,7 +2439,7 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\tfile_name\x18\x04 \x01(\tR\bfileName\x12\x14\n" +
 	"\x05stale\x18\x05 \x01(\bR\x05stale\"K\n" +
 	"\x14DiffTopologyResponse\x123\n" +
-	"\achanges\x18\x01 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\"\xa4\x02\n" +
+	"\achanges\x18\x01 \x03(\v2\x19.roster.v1.TopologyChangeR\achanges\"\xc1\x02\n" +
 	"\x17RollbackTopologyRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x1a\n" +
@@ -2420,7 +2449,8 @@ const file_roster_v1_topology_proto_rawDesc = "" +
 	"\n" +
 	"allow_stop\x18\x05 \x01(\bR\tallowStop\x12%\n" +
 	"\x0eallow_shortage\x18\x06 \x01(\bR\rallowShortage\x12*\n" +
-	"\x11allow_below_floor\x18\a \x01(\bR\x0fallowBelowFloorB\x14\n" +
+	"\x11allow_below_floor\x18\a \x01(\bR\x0fallowBelowFloor\x12\x1b\n" +
+	"\tallow_end\x18\b \x03(\tR\ballowEndB\x14\n" +
 	"\x12_expected_revision\"L\n" +
 	"\x18RollbackTopologyResponse\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x14\n" +

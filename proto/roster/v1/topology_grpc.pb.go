@@ -42,8 +42,7 @@ type TopologyServiceClient interface {
 	PlanTopology(ctx context.Context, in *PlanTopologyRequest, opts ...grpc.CallOption) (*PlanTopologyResponse, error)
 	// ApplyTopology makes a file the cluster's topology. ABORTED: the revision in
 	// force or the basis of the plan has changed. FAILED_PRECONDITION: there is a
-	// shortage, or the change stops more services than is allowed without
-	// allow_stop.
+	// shortage, or the change needs allow_end or allow_stop.
 	ApplyTopology(ctx context.Context, in *ApplyTopologyRequest, opts ...grpc.CallOption) (*ApplyTopologyResponse, error)
 	// GetTopology returns one revision, by default the newest.
 	GetTopology(ctx context.Context, in *GetTopologyRequest, opts ...grpc.CallOption) (*GetTopologyResponse, error)
@@ -136,8 +135,7 @@ type TopologyServiceServer interface {
 	PlanTopology(context.Context, *PlanTopologyRequest) (*PlanTopologyResponse, error)
 	// ApplyTopology makes a file the cluster's topology. ABORTED: the revision in
 	// force or the basis of the plan has changed. FAILED_PRECONDITION: there is a
-	// shortage, or the change stops more services than is allowed without
-	// allow_stop.
+	// shortage, or the change needs allow_end or allow_stop.
 	ApplyTopology(context.Context, *ApplyTopologyRequest) (*ApplyTopologyResponse, error)
 	// GetTopology returns one revision, by default the newest.
 	GetTopology(context.Context, *GetTopologyRequest) (*GetTopologyResponse, error)

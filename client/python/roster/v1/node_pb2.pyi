@@ -507,6 +507,7 @@ class Node(google.protobuf.message.Message):
     STATE_CHANGE_TIME_FIELD_NUMBER: builtins.int
     ASSIGNMENTS_FIELD_NUMBER: builtins.int
     GENERATION_FIELD_NUMBER: builtins.int
+    SETTINGS_CHANGES_FIELD_NUMBER: builtins.int
     REPORTS_FIELD_NUMBER: builtins.int
     REPORTED_GENERATION_FIELD_NUMBER: builtins.int
     AGENT_VERSION_FIELD_NUMBER: builtins.int
@@ -559,7 +560,12 @@ class Node(google.protobuf.message.Message):
         """All assignments of the node, sorted by service."""
         pass
     generation: builtins.int
-    """Increased each time the set changes."""
+    """Increased each time the set or the settings change."""
+
+    settings_changes: builtins.int
+    """How often the settings have changed since the set last did. The agent is not
+    told of these, so its set has the generation minus this number.
+    """
 
     @property
     def reports(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.assignment_pb2.ServiceReport]:
@@ -699,6 +705,7 @@ class Node(google.protobuf.message.Message):
         state_change_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         assignments: typing.Optional[typing.Iterable[roster.v1.assignment_pb2.Assignment]] = ...,
         generation: builtins.int = ...,
+        settings_changes: builtins.int = ...,
         reports: typing.Optional[typing.Iterable[roster.v1.assignment_pb2.ServiceReport]] = ...,
         reported_generation: builtins.int = ...,
         agent_version: typing.Text = ...,
@@ -728,7 +735,7 @@ class Node(google.protobuf.message.Message):
         user_groups: builtins.int = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["ahead",b"ahead","claims",b"claims","queue_move",b"queue_move","register_time",b"register_time","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","state_change_time",b"state_change_time","supersedes",b"supersedes"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","labels",b"labels","local_data",b"local_data","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","labels",b"labels","local_data",b"local_data","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
 global___Node = Node
 
 class ListNodesRequest(google.protobuf.message.Message):

@@ -527,6 +527,7 @@ class Plan(google.protobuf.message.Message):
     NOTICES_FIELD_NUMBER: builtins.int
     MAX_DURATION_FIELD_NUMBER: builtins.int
     EXPECTED_DURATION_FIELD_NUMBER: builtins.int
+    ENDS_FIELD_NUMBER: builtins.int
     basis: typing.Text
     """Identifies the state that the plan was made from: the topology in force,
     and the assignments and states of the nodes. ApplyTopology refuses a basis
@@ -556,7 +557,7 @@ class Plan(google.protobuf.message.Message):
     @property
     def needs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
         """The flags that a request must set to apply this plan: allow_stop,
-        allow_shortage, allow_below_floor.
+        allow_end, allow_shortage, allow_below_floor.
         """
         pass
     @property
@@ -594,6 +595,12 @@ class Plan(google.protobuf.message.Message):
     def expected_duration(self) -> google.protobuf.duration_pb2.Duration:
         """An estimate of how long it takes with the sessions that the nodes have now."""
         pass
+    @property
+    def ends(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The services and the DNS zone that end with this plan. A request must list
+        them in allow_end.
+        """
+        pass
     def __init__(self,
         *,
         basis: typing.Text = ...,
@@ -612,9 +619,10 @@ class Plan(google.protobuf.message.Message):
         notices: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
         max_duration: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
         expected_duration: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
+        ends: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["expected_duration",b"expected_duration","max_duration",b"max_duration","summary",b"summary"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["basis",b"basis","below_floor",b"below_floor","conflicts",b"conflicts","expected_duration",b"expected_duration","keeps_floors",b"keeps_floors","lowest_ready",b"lowest_ready","max_duration",b"max_duration","needs",b"needs","notices",b"notices","revision",b"revision","shortages",b"shortages","slots",b"slots","stand_ins",b"stand_ins","summary",b"summary","unkept",b"unkept","waves",b"waves"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["basis",b"basis","below_floor",b"below_floor","conflicts",b"conflicts","ends",b"ends","expected_duration",b"expected_duration","keeps_floors",b"keeps_floors","lowest_ready",b"lowest_ready","max_duration",b"max_duration","needs",b"needs","notices",b"notices","revision",b"revision","shortages",b"shortages","slots",b"slots","stand_ins",b"stand_ins","summary",b"summary","unkept",b"unkept","waves",b"waves"]) -> None: ...
 global___Plan = Plan
 
 class ProposedPlan(google.protobuf.message.Message):

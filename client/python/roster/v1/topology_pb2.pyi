@@ -472,7 +472,8 @@ class Service(google.protobuf.message.Message):
     @property
     def drain_idle(self) -> google.protobuf.duration_pb2.Duration:
         """A draining node ends sessions that carried no data for this time. Not for
-        SMTP, submission, LMTP and POP3. Default: they keep drain_timeout.
+        SMTP, submission, LMTP and POP3. Default: 30s for imap. The sessions of
+        other services keep drain_timeout.
         """
         pass
     @property
@@ -483,7 +484,7 @@ class Service(google.protobuf.message.Message):
         pass
     rebalance_sessions: builtins.bool
     """Nodes above their share end quiet sessions, so that these clients move to
-    emptier nodes. It needs drain_idle.
+    emptier nodes. It needs drain_idle, which imap has by default.
     """
 
     def __init__(self,
@@ -608,7 +609,7 @@ class Policy(google.protobuf.message.Message):
     @property
     def drain_delay(self) -> google.protobuf.duration_pb2.Duration:
         """How long a draining service still accepts new sessions, so that load
-        balancers and DNS can react. Default 5s.
+        balancers and DNS can react. Default 5s; with dns, 5s more than its ttl.
         """
         pass
     def __init__(self,
@@ -693,6 +694,7 @@ class TopologyRevision(google.protobuf.message.Message):
     CREATE_TIME_FIELD_NUMBER: builtins.int
     INDEX_FIELD_NUMBER: builtins.int
     ROLLBACK_OF_FIELD_NUMBER: builtins.int
+    SCHEMA_FIELD_NUMBER: builtins.int
     revision: builtins.int
     """The first revision is 1. Numbers are never reused."""
 
@@ -716,6 +718,9 @@ class TopologyRevision(google.protobuf.message.Message):
     rollback_of: builtins.int
     """After a rollback, the revision whose content this one repeats. Otherwise 0."""
 
+    schema: builtins.int
+    """The schema whose defaults it has. 0: those of schemas 1 to 5."""
+
     def __init__(self,
         *,
         revision: builtins.int = ...,
@@ -725,9 +730,10 @@ class TopologyRevision(google.protobuf.message.Message):
         create_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         index: builtins.int = ...,
         rollback_of: builtins.int = ...,
+        schema: builtins.int = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["create_time",b"create_time","topology",b"topology"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","create_time",b"create_time","index",b"index","revision",b"revision","rollback_of",b"rollback_of","source",b"source","topology",b"topology"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","create_time",b"create_time","index",b"index","revision",b"revision","rollback_of",b"rollback_of","schema",b"schema","source",b"source","topology",b"topology"]) -> None: ...
 global___TopologyRevision = TopologyRevision
 
 class PlanTopologyRequest(google.protobuf.message.Message):
@@ -815,6 +821,7 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
     ALLOW_STOP_FIELD_NUMBER: builtins.int
     ALLOW_SHORTAGE_FIELD_NUMBER: builtins.int
     ALLOW_BELOW_FLOOR_FIELD_NUMBER: builtins.int
+    ALLOW_END_FIELD_NUMBER: builtins.int
     request_id: typing.Text
     """A UUID, or empty. A request with the same id is applied only once."""
 
@@ -835,8 +842,8 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
     """
 
     allow_stop: builtins.bool
-    """Allow the change to remove a service, or to stop more than 20 % of the
-    assignments.
+    """Allow the change to leave mailboxes without a node, or to use more than 20 %
+    fewer nodes.
     """
 
     allow_shortage: builtins.bool
@@ -847,6 +854,10 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
     says that the floor cannot be kept.
     """
 
+    @property
+    def allow_end(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The services and the DNS zone that the change may end, as in Plan.ends."""
+        pass
     def __init__(self,
         *,
         request_id: typing.Text = ...,
@@ -857,9 +868,10 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
         allow_stop: builtins.bool = ...,
         allow_shortage: builtins.bool = ...,
         allow_below_floor: builtins.bool = ...,
+        allow_end: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","expected_revision",b"expected_revision"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","allow_below_floor",b"allow_below_floor","allow_shortage",b"allow_shortage","allow_stop",b"allow_stop","basis",b"basis","expected_revision",b"expected_revision","file_name",b"file_name","request_id",b"request_id","source",b"source"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","allow_below_floor",b"allow_below_floor","allow_end",b"allow_end","allow_shortage",b"allow_shortage","allow_stop",b"allow_stop","basis",b"basis","expected_revision",b"expected_revision","file_name",b"file_name","request_id",b"request_id","source",b"source"]) -> None: ...
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_expected_revision",b"_expected_revision"]) -> typing.Optional[typing_extensions.Literal["expected_revision"]]: ...
 global___ApplyTopologyRequest = ApplyTopologyRequest
 
@@ -1024,6 +1036,7 @@ class RollbackTopologyRequest(google.protobuf.message.Message):
     ALLOW_STOP_FIELD_NUMBER: builtins.int
     ALLOW_SHORTAGE_FIELD_NUMBER: builtins.int
     ALLOW_BELOW_FLOOR_FIELD_NUMBER: builtins.int
+    ALLOW_END_FIELD_NUMBER: builtins.int
     request_id: typing.Text
     revision: builtins.int
     """The revision whose content is applied again."""
@@ -1033,6 +1046,8 @@ class RollbackTopologyRequest(google.protobuf.message.Message):
     allow_stop: builtins.bool
     allow_shortage: builtins.bool
     allow_below_floor: builtins.bool
+    @property
+    def allow_end(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
     def __init__(self,
         *,
         request_id: typing.Text = ...,
@@ -1042,9 +1057,10 @@ class RollbackTopologyRequest(google.protobuf.message.Message):
         allow_stop: builtins.bool = ...,
         allow_shortage: builtins.bool = ...,
         allow_below_floor: builtins.bool = ...,
+        allow_end: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","expected_revision",b"expected_revision"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","allow_below_floor",b"allow_below_floor","allow_shortage",b"allow_shortage","allow_stop",b"allow_stop","basis",b"basis","expected_revision",b"expected_revision","request_id",b"request_id","revision",b"revision"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_expected_revision",b"_expected_revision","allow_below_floor",b"allow_below_floor","allow_end",b"allow_end","allow_shortage",b"allow_shortage","allow_stop",b"allow_stop","basis",b"basis","expected_revision",b"expected_revision","request_id",b"request_id","revision",b"revision"]) -> None: ...
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_expected_revision",b"_expected_revision"]) -> typing.Optional[typing_extensions.Literal["expected_revision"]]: ...
 global___RollbackTopologyRequest = RollbackTopologyRequest
 

@@ -64,8 +64,7 @@ class TopologyServiceServicer(object):
     def ApplyTopology(self, request, context):
         """ApplyTopology makes a file the cluster's topology. ABORTED: the revision in
         force or the basis of the plan has changed. FAILED_PRECONDITION: there is a
-        shortage, or the change stops more services than is allowed without
-        allow_stop.
+        shortage, or the change needs allow_end or allow_stop.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -23,8 +23,7 @@ class TopologyServiceStub:
         roster.v1.topology_pb2.ApplyTopologyResponse]
     """ApplyTopology makes a file the cluster's topology. ABORTED: the revision in
     force or the basis of the plan has changed. FAILED_PRECONDITION: there is a
-    shortage, or the change stops more services than is allowed without
-    allow_stop.
+    shortage, or the change needs allow_end or allow_stop.
     """
 
     GetTopology: grpc.UnaryUnaryMultiCallable[
@@ -69,8 +68,7 @@ class TopologyServiceServicer(metaclass=abc.ABCMeta):
     ) -> roster.v1.topology_pb2.ApplyTopologyResponse:
         """ApplyTopology makes a file the cluster's topology. ABORTED: the revision in
         force or the basis of the plan has changed. FAILED_PRECONDITION: there is a
-        shortage, or the change stops more services than is allowed without
-        allow_stop.
+        shortage, or the change needs allow_end or allow_stop.
         """
         pass
 

@@ -1891,7 +1891,9 @@ type ApplyTopology struct {
 	// avoided.
 	AllowBelowFloor bool `protobuf:"varint,8,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
 	// Name of the file, for the leader's messages about its lines.
-	FileName      string `protobuf:"bytes,9,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
+	FileName string `protobuf:"bytes,9,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
+	// The services and the zone that may end.
+	AllowEnd      []string `protobuf:"bytes,10,rep,name=allow_end,json=allowEnd,proto3" json:"allow_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1987,6 +1989,13 @@ func (x *ApplyTopology) GetFileName() string {
 		return x.FileName
 	}
 	return ""
+}
+
+func (x *ApplyTopology) GetAllowEnd() []string {
+	if x != nil {
+		return x.AllowEnd
+	}
+	return nil
 }
 
 // RegisterNode records a new session of an agent, with its claims and instance.
@@ -5892,7 +5901,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\rCompareStates\x12\x1a\n" +
 	"\bdiverged\x18\x01 \x03(\tR\bdiverged\"\x1e\n" +
 	"\fRemoveMember\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xe6\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x83\x03\n" +
 	"\rApplyTopology\x12/\n" +
 	"\btopology\x18\x01 \x01(\v2\x13.roster.v1.TopologyR\btopology\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\fR\x06source\x120\n" +
@@ -5904,7 +5913,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\vrollback_to\x18\a \x01(\x04R\n" +
 	"rollbackTo\x12*\n" +
 	"\x11allow_below_floor\x18\b \x01(\bR\x0fallowBelowFloor\x12\x1b\n" +
-	"\tfile_name\x18\t \x01(\tR\bfileNameB\x14\n" +
+	"\tfile_name\x18\t \x01(\tR\bfileName\x12\x1b\n" +
+	"\tallow_end\x18\n" +
+	" \x03(\tR\ballowEndB\x14\n" +
 	"\x12_expected_revision\"\xb7\x02\n" +
 	"\fRegisterNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
