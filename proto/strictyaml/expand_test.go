@@ -78,7 +78,7 @@ func TestADoubtfulFormIsRefusedOnceWithItsPlace(t *testing.T) {
 		"a merged key twice":       {file: "labels: {<<: {a: b, a: c}}", rule: strictyaml.RuleKeyOnce, line: 1, column: 21},
 		"a merge of itself":        {file: "labels: &a {<<: *a}", rule: strictyaml.RuleAlias, line: 1, column: 17},
 		"a key without a value":    {file: "daemons:\n- check:\n", rule: strictyaml.RuleKind, line: 2, column: 9},
-		"null for a label":         {file: "labels: {a: null}", rule: strictyaml.RuleQuote, line: 1, column: 13},
+		"null for a label":         {file: "labels: {a: null}", rule: strictyaml.RuleKind, line: 1, column: 13},
 		"null in a list":           {file: "daemons: [null]", rule: strictyaml.RuleKind, line: 1, column: 11},
 		"null for an unknown key":  {file: "nod: null", rule: strictyaml.RuleUnknownKey, line: 1, column: 1},
 		"a space of a web page":    {file: "node:\u00a0a\n\ndir: b", rule: strictyaml.RuleSyntax, line: 1, column: 6},
