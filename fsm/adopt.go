@@ -85,7 +85,7 @@ func (d *draft) confirm(n *v1.Node) {
 		d.rejoinScaled(n, undrained)
 	}
 	// Generations never decrease, even when the epoch changes.
-	n.Generation = max(n.GetGeneration(), n.GetReportedGeneration()) + 1
+	n.Generation, n.SettingsChanges = max(n.GetGeneration(), n.GetReportedGeneration())+1, 0
 	d.emit(&v1.Event{
 		Kind: EventNodeConfirmed, Node: n.GetId(),
 		Message: reasons.OfEvent(EventNodeConfirmed, "joined", reasons.NumberOrEmpty(joined)),

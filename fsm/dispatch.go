@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/node"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -48,8 +49,8 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 // planned the command.
 func (d *draft) outdated(env *storev1.Envelope) bool {
 	basis, c := env.GetPlanBasis(), env.GetCommand()
-	node := cmp.Or(c.GetActivateNode().GetId(), c.GetDrainNode().GetId())
-	return basis != nil && (basis.GetRevision() != d.revision() || basis.GetGeneration() != d.nodes.get(node).GetGeneration())
+	id := cmp.Or(c.GetActivateNode().GetId(), c.GetDrainNode().GetId())
+	return basis != nil && (basis.GetRevision() != d.revision() || basis.GetGeneration() != node.SetGeneration(d.nodes.get(id)))
 }
 
 // dispatch calls the handler of a command. If there is no handler, the entry is

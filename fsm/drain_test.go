@@ -180,8 +180,8 @@ func TestACalledOffDrainGivesTheNodeItsSlotBack(t *testing.T) {
 				t.Errorf("%s: who was there before: %v", name, there)
 			}
 		}
-		if now := b.m.State().Node("node-1").GetGeneration(); r.GetGeneration() != now || (now > generation) != c.draining {
-			t.Errorf("%s: generation %d, answered %d, was %d", name, now, r.GetGeneration(), generation)
+		if now := b.m.State().Node("node-1"); r.GetGeneration() != now.GetGeneration() || (node.SetGeneration(now) > generation) != c.draining {
+			t.Errorf("%s: generation %d, answered %d, was %d", name, now.GetGeneration(), r.GetGeneration(), generation)
 		}
 	}
 }

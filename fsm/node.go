@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"roster/fsm/effect"
+	"roster/fsm/schema"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/proto/enum"
@@ -26,8 +27,17 @@ func (d *draft) putNode(before, after *v1.Node) *storev1.Result {
 	}
 	d.nodeCount += oneIf(before == nil)
 	d.unconfirmed += oneIf(after.GetUnconfirmed()) - oneIf(before.GetUnconfirmed())
-	if d.trackReady(before, after) || before.GetGeneration() != after.GetGeneration() {
+	hasNewSet := before.GetGeneration() != after.GetGeneration()
+	if d.trackReady(before, after) || hasNewSet {
 		after.AssignmentIndex = d.index
+	}
+	switch {
+	case hasNewSet:
+		after.SettingsChanges = 0
+	case before.GetSettings() != after.GetSettings() && d.since(schema.Sixth):
+		// A write with the old expected_generation must now fail. A new set would cost a message and a report.
+		after.Generation++
+		after.SettingsChanges++
 	}
 	d.nodes.put(after)
 	d.notePlanning(before, after)

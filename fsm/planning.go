@@ -74,7 +74,7 @@ func (d *draft) notePlanning(before, after *v1.Node) {
 }
 
 func sameForPlans(a, b *v1.Node) bool {
-	return a.GetInstance() == b.GetInstance() && a.GetGeneration() == b.GetGeneration() && a.GetMode() == b.GetMode() && a.GetNeedsPool() == b.GetNeedsPool() &&
+	return a.GetInstance() == b.GetInstance() && node.SetGeneration(a) == node.SetGeneration(b) && a.GetMode() == b.GetMode() && a.GetNeedsPool() == b.GetNeedsPool() &&
 		(a.GetState() == v1.NodeState_NODE_STATE_DOWN) == (b.GetState() == v1.NodeState_NODE_STATE_DOWN) &&
 		a.GetSettings().GetCordoned() == b.GetSettings().GetCordoned() &&
 		(a.GetSettings().GetDrain() == nil) == (b.GetSettings().GetDrain() == nil) &&

@@ -37,7 +37,7 @@ func (d *draft) reportNode(c *storev1.ReportNode) *storev1.Result {
 	}
 	// The second rule does not apply to observing or unconfirmed nodes, because Roster
 	// restarts nothing there.
-	if c.GetReportedGeneration() < before.GetGeneration() && !node.Observes(before) && !before.GetUnconfirmed() {
+	if c.GetReportedGeneration() < node.SetGeneration(before) && !node.Observes(before) && !before.GetUnconfirmed() {
 		reports = effect.MarkStarting(reports, func(service string) bool { return !node.Serving(before, service) }, d.now())
 	}
 	after := node.Copy(before)

@@ -67,7 +67,7 @@ func phaseOf(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, policy *v1.Polic
 // drainPhase returns how far a drain has come. The agent reports when nothing is
 // left to drain. At the time limit, the agent itself ends the remaining sessions.
 func drainPhase(n *v1.Node, a *v1.Assignment, r *v1.ServiceReport, now time.Time) phase {
-	known := n.GetReportedGeneration() >= n.GetGeneration()
+	known := !node.AgentLags(n)
 	open := r.GetState() == v1.ServiceState_SERVICE_STATE_SERVING || r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINING || r == nil && !known
 	switch {
 	case r.GetState() == v1.ServiceState_SERVICE_STATE_DRAINED:

@@ -58,7 +58,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 			StartDuration: durationpb.New(time.Minute),
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
-		Generation: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
+		Generation: 2, SettingsChanges: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, NeedsPool: true, UserGroups: 64, LocalData: []string{"imap"},
 		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, BootId: "b", HostMembers: []string{"m"},
 		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{},

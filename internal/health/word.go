@@ -13,9 +13,8 @@ func (h Health) Word() string { return reasons.ServiceWord(h.Grade, h.Cause) }
 // or is still starting, where the report shows that.
 func NotWorking(n *v1.Node, service string) *v1.Reason {
 	r, shouldServe := node.Report(n, service), node.Assignment(n, service).GetWanted() == v1.Wanted_WANTED_SERVING
-	agentLags := n.GetReportedGeneration() < n.GetGeneration()
 	isStopped := r.GetState() == v1.ServiceState_SERVICE_STATE_STOPPED
-	notBegun := r == nil || isStopped && agentLags
+	notBegun := r == nil || isStopped && node.AgentLags(n)
 	starting := shouldServe && (notBegun || r.GetState() == v1.ServiceState_SERVICE_STATE_STARTING)
 	return reasons.New(reasons.ServiceNotReady, "service", service, "node", n.GetId(),
 		"sick", reasons.Flag(node.CheckFailed(r)), "starting", reasons.Flag(starting))

@@ -51,6 +51,14 @@ func Claim(n *v1.Node, service string) *v1.ServiceClaim {
 	return nil
 }
 
+// SetGeneration returns the generation of the set that a node's agent gets.
+func SetGeneration(n *v1.Node) uint64 { return n.GetGeneration() - n.GetSettingsChanges() }
+
+// AgentLags reports whether a node's agent has not reported its newest set yet.
+func AgentLags(n *v1.Node) bool {
+	return n.GetReportedGeneration()+n.GetSettingsChanges() < n.GetGeneration()
+}
+
 // Live reports whether a node is up or suspect, so that its last reports still count.
 func Live(n *v1.Node) bool {
 	return n.GetState() == v1.NodeState_NODE_STATE_UP || n.GetState() == v1.NodeState_NODE_STATE_SUSPECT

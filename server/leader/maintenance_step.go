@@ -235,7 +235,7 @@ func (v *maintenanceView) lags(n *v1.Node) *v1.Reason {
 	if why := unreachable(n); why != nil {
 		return why
 	}
-	if !v.heard(n) || n.GetReportedGeneration() < n.GetGeneration() {
+	if !v.heard(n) || node.AgentLags(n) {
 		return reasons.New(reasons.AgentLags)
 	}
 	return nil

@@ -121,6 +121,7 @@ func sameHost(a, b *v1.Node) bool {
 	rest := func(n *v1.Node) *v1.Node {
 		c := node.Copy(n)
 		c.Assignments, c.Generation, c.Reports, c.ReportedGeneration, c.Index, c.AssignmentIndex = nil, 0, nil, 0, 0, 0
+		c.SettingsChanges = 0
 		if a.GetClaims() == b.GetClaims() {
 			c.Claims = nil // this saves most of the time
 		}

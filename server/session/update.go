@@ -37,14 +37,14 @@ type agentUpdate struct {
 	standbyTasks []string
 }
 
-func updateOf(state *fsm.State, node *v1.Node, freezes []*v1.Freeze) agentUpdate {
+func updateOf(state *fsm.State, n *v1.Node, freezes []*v1.Freeze) agentUpdate {
 	return agentUpdate{
-		version:    version{state.Cluster().GetEpoch(), node.GetGeneration()},
-		observe:    node.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
-		keepQueue:  maintenance.KeepsQueue(node),
-		drain:      node.GetSettings().GetDrain() != nil,
-		freezes:    freezesOf(freezes, node),
-		supersedes: node.GetSupersedes(),
+		version:    version{state.Cluster().GetEpoch(), node.SetGeneration(n)},
+		observe:    n.GetMode() == v1.AgentMode_AGENT_MODE_OBSERVE,
+		keepQueue:  maintenance.KeepsQueue(n),
+		drain:      n.GetSettings().GetDrain() != nil,
+		freezes:    freezesOf(freezes, n),
+		supersedes: n.GetSupersedes(),
 	}
 }
 

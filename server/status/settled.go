@@ -53,7 +53,7 @@ func setPending(n *v1.Node) bool {
 	if node.Observes(n) {
 		return false
 	}
-	return n.GetReportedGeneration() < n.GetGeneration() || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool {
+	return node.AgentLags(n) || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool {
 		if node.Assignment(n, r.GetService()) != nil || r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINING && r.GetState() != v1.ServiceState_SERVICE_STATE_DRAINED {
 			return false
 		}

@@ -85,7 +85,7 @@ func unassigned(n *v1.Node) bool {
 	if !node.Drained(n) {
 		return false
 	}
-	return n.GetState() == v1.NodeState_NODE_STATE_DOWN || n.GetReportedGeneration() >= n.GetGeneration()
+	return n.GetState() == v1.NodeState_NODE_STATE_DOWN || !node.AgentLags(n)
 }
 
 // empty reports whether no service runs on the node any more, as far as members

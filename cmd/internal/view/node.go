@@ -87,7 +87,7 @@ func nodeFacts(look Look, n *v1.Node, settings *v1.NodeSettings) *table.Table {
 	}
 	t.Row("instance", word.Or(n.GetInstance()))
 	t.Row("agent", word.Or(n.GetAgentVersion()))
-	if n.GetReportedGeneration() < n.GetGeneration() {
+	if node.AgentLags(n) {
 		t.Row("last change", "its agent has not applied it yet")
 	}
 	if members := n.GetHostMembers(); len(members) > 0 {

@@ -64,7 +64,7 @@ func serviceNotes(n *v1.Node, a *v1.Assignment) (notes []string) {
 	}
 	is := health.Of(n, a.GetService())
 	// The outlook assumes that the agent starts a stopped service, which a freeze forbids.
-	staysStopped := node.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STOPPED && n.GetReportedGeneration() >= n.GetGeneration()
+	staysStopped := node.Report(n, a.GetService()).GetState() == v1.ServiceState_SERVICE_STATE_STOPPED && !node.AgentLags(n)
 	isFine := is.Outlook == health.Good && !staysStopped
 	if !node.Live(n) || isFine {
 		return notes
