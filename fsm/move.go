@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/effect"
 	"roster/fsm/freeze"
+	"roster/fsm/topology"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -91,7 +92,7 @@ func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
 func (d *draft) at() effect.At {
 	return effect.At{Schema: d.rules(), Now: d.now(), Topology: d.effective, Revision: d.revision(), AwaitedZone: d.awaitedZone(), Kept: func(revision uint64) *v1.Topology {
 		if old := d.topologies.get(numberKey(revision)); old != nil {
-			return d.withDefaults(old.GetTopology())
+			return topology.EffectiveOf(old)
 		}
 		return nil
 	}}

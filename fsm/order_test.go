@@ -11,7 +11,7 @@ import (
 )
 
 func TestAnEditOfACommentKeepsTheCanaryAndThePause(t *testing.T) {
-	for schema, keeps := range map[uint32]bool{schema.Fourth: false, schema.Fifth: true} {
+	for schema, keeps := range map[uint32]bool{schema.Fourth: false, schema.Sixth: true} {
 		b := withCanary(t, 0)
 		b.schema = schema
 		b.mustDo(b.wave(rebalance(start("node-3", "imap"))))

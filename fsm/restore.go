@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"roster/fsm/floor"
+	"roster/fsm/topology"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -105,7 +106,7 @@ func (l *loader) finish(trailer *storev1.SnapshotTrailer, sum uint32) error {
 	}
 	if n := len(l.topologies); n > 0 {
 		newest := l.topologies[n-1]
-		if err := recoverPanic(func() error { l.setTopology(newest, l.withDefaults(newest.GetTopology())); return nil }); err != nil {
+		if err := recoverPanic(func() error { l.setTopology(newest, topology.EffectiveOf(newest)); return nil }); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/schema"
-	"roster/fsm/topology"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
@@ -22,12 +21,6 @@ func (d *draft) since(n uint32) bool { return d.env.GetSchema() >= n }
 
 // rules returns the schema of the current command, for the packages that Apply calls.
 func (d *draft) rules() schema.Number { return schema.Number(d.env.GetSchema()) }
-
-// withDefaults returns a topology with the defaults of the cluster's schema. They do not
-// follow the schema of a command, because a restored member must compute the same ones.
-func (c *core) withDefaults(t *v1.Topology) *v1.Topology {
-	return topology.EffectiveUnder(schema.Number(c.cluster.GetSchema()), t)
-}
 
 // SchemaOf returns the lowest schema that a member must read to apply a command.
 // A leader never writes a command with a newer schema than the cluster's,
@@ -102,9 +95,5 @@ func (d *draft) raiseSchema() {
 	}
 	d.cluster = proto.CloneOf(d.cluster)
 	d.cluster.Schema = reads
-	if effective := d.withDefaults(d.topology.GetTopology()); !proto.Equal(effective, d.effective) {
-		d.setTopology(d.topology, effective)
-		d.topologyChanged, d.planningIndex = true, d.index
-	}
 	d.emit(&v1.Event{Kind: EventClusterSchema, Message: reasons.OfEvent(EventClusterSchema, "schema", reasons.Number(reads))})
 }

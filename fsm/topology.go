@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/floor"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -37,13 +38,14 @@ func (d *draft) applyTopology(c *storev1.ApplyTopology) *storev1.Result {
 	if refusal := d.checkTopology(wanted, source); refusal != nil {
 		return refusal
 	}
-	if proto.Equal(d.topology.GetTopology(), wanted) && bytes.Equal(d.topology.GetSource(), source) {
-		d.allowBelowFloor(c)
-		return &storev1.Result{}
-	}
 	effective, refusal := d.effectiveOf(wanted)
 	if refusal != nil {
 		return refusal
+	}
+	// The same file is a new revision if the defaults have changed since.
+	if proto.Equal(d.topology.GetTopology(), wanted) && bytes.Equal(d.topology.GetSource(), source) && proto.Equal(d.effective, effective) {
+		d.allowBelowFloor(c)
+		return &storev1.Result{}
 	}
 	d.orderTopology(effective, c.GetAllowBelowFloor())
 	d.activateRevision(d.nextRevision(wanted, source, c.GetRollbackTo()), effective)
@@ -65,10 +67,14 @@ func (d *draft) allowBelowFloor(c *storev1.ApplyTopology) {
 
 // nextRevision builds the record that stores t under the next revision number.
 func (d *draft) nextRevision(t *v1.Topology, source []byte, rollbackOf uint64) *v1.TopologyRevision {
-	return &v1.TopologyRevision{
+	next := &v1.TopologyRevision{
 		Revision: d.revision() + 1, Topology: t, Source: source,
 		Actor: d.env.GetCaller(), CreateTime: d.env.GetTime(), Index: d.index, RollbackOf: rollbackOf,
 	}
+	if d.since(schema.Sixth) {
+		next.Schema = d.env.GetSchema()
+	}
+	return next
 }
 
 func (d *draft) checkTopology(t *v1.Topology, source []byte) *storev1.Result {
@@ -89,7 +95,7 @@ func (d *draft) checkTopology(t *v1.Topology, source []byte) *storev1.Result {
 
 // effectiveOf returns a topology with all defaults filled in.
 func (d *draft) effectiveOf(t *v1.Topology) (effective *v1.Topology, refusal *storev1.Result) {
-	if err := recoverPanic(func() error { effective = d.withDefaults(t); return nil }); err != nil {
+	if err := recoverPanic(func() error { effective = topology.EffectiveUnder(d.rules(), t); return nil }); err != nil {
 		return nil, stepRefusal(codeInternal, reasons.Internal, err)
 	}
 	return effective, nil

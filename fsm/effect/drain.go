@@ -27,7 +27,7 @@ const MaxDNSWait = 30 * time.Second
 func drainTimes(n *v1.Node, a *v1.Assignment, at At) (delay, timeout *durationpb.Duration) {
 	bound, wait := settingsOf(a, at).GetDrainTimeout(), at.Topology.GetPolicy().GetDrainDelay()
 	if bound == nil || wait == nil {
-		usual := topology.Effective(&v1.Topology{Pools: []*v1.Pool{{Services: []string{a.GetService()}}}})
+		usual := topology.EffectiveUnder(at.Schema, &v1.Topology{Pools: []*v1.Pool{{Services: []string{a.GetService()}}}})
 		bound, wait = cmp.Or(bound, drainOf(usual, a.GetService())), cmp.Or(wait, usual.GetPolicy().GetDrainDelay())
 	}
 	open := within(n, wait.AsDuration(), at.Now)

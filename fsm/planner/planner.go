@@ -24,13 +24,13 @@ import (
 func Cluster(s *fsm.State, effective *v1.Topology, now time.Time) *whatif.Cluster {
 	order := s.RolloutOrder()
 	c := &whatif.Cluster{
-		Topology: effective, Nodes: s.Nodes(), Floors: s.Floors(), Members: s.Members(), Now: now, Override: s.SafeModeOverride(),
+		Topology: effective, Written: s.Topology().GetTopology(), Nodes: s.Nodes(), Floors: s.Floors(), Members: s.Members(), Now: now, Override: s.SafeModeOverride(),
 		Restraints: rollout.Restraints{Freezes: s.Freezes(), SafeMode: s.SafeMode(), Approvals: s.Approvals(), Open: order.GetOpen()},
 		Revision:   s.Topology().GetRevision(), PlanningIndex: s.PlanningIndex(), Sizes: s.PoolSizes(), Former: s.FormerPlaces(),
 		UserTables: s.UserTables(), Epoch: s.Cluster().GetEpoch(), RolledBack: s.Topology().GetRollbackOf() != 0, Schema: s.Cluster().GetSchema(),
 		Kept: func(revision uint64) *v1.Topology {
 			if old := s.Revision(revision); old != nil {
-				return topology.Effective(old.GetTopology())
+				return topology.EffectiveOf(old)
 			}
 			return nil
 		},

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/schema"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -47,9 +48,8 @@ func KnownServices() []string {
 // the pools name the services.
 func Effective(t *v1.Topology) *v1.Topology { return EffectiveUnder(0, t) }
 
-// EffectiveUnder is like Effective, with the defaults of a schema. So far, all schemas have
-// the same ones.
-func EffectiveUnder(_ schema.Number, t *v1.Topology) *v1.Topology {
+// EffectiveUnder is like Effective, with the defaults of a schema.
+func EffectiveUnder(defaults schema.Number, t *v1.Topology) *v1.Topology {
 	if t == nil {
 		return nil
 	}
@@ -67,15 +67,41 @@ func EffectiveUnder(_ schema.Number, t *v1.Topology) *v1.Topology {
 			}
 		}
 	}
-	for _, s := range e.GetServices() {
-		completeService(s)
-	}
-	e.Policy = cmp.Or(e.Policy, &v1.Policy{})
-	completePolicy(e.Policy)
 	if e.Dns != nil {
 		e.Dns.Ttl = cmp.Or(e.Dns.Ttl, seconds(5))
 	}
+	e.Policy = cmp.Or(e.Policy, &v1.Policy{})
+	if defaults.Since(schema.Sixth) {
+		completeDrains(e)
+	}
+	for _, s := range e.GetServices() {
+		completeService(s)
+	}
+	completePolicy(e.Policy)
 	return e
+}
+
+// EffectiveOf is like Effective, for a stored revision. That keeps the defaults that it had when it was applied.
+func EffectiveOf(r *v1.TopologyRevision) *v1.Topology {
+	return EffectiveUnder(schema.Number(max(r.GetSchema(), schema.First)), r.GetTopology())
+}
+
+const (
+	// imapIdle is the default drain_idle of imap, in seconds. It is longer than the pause between two
+	// progress messages that Dovecot sends during a long command.
+	imapIdle = 30
+	// drainDelay is the default drain_delay, in seconds.
+	drainDelay = 5
+)
+
+// completeDrains lets a drain wait until resolvers have forgotten the node, and not wait for idle IMAP clients.
+func completeDrains(t *v1.Topology) {
+	if imap := slice.Find(t.GetServices(), (*v1.Service).GetName, "imap"); imap != nil {
+		imap.DrainIdle = cmp.Or(imap.DrainIdle, seconds(imapIdle))
+	}
+	if t.Dns != nil {
+		t.Policy.DrainDelay = cmp.Or(t.Policy.DrainDelay, seconds(t.Dns.Ttl.GetSeconds()+drainDelay))
+	}
 }
 
 func completeService(s *v1.Service) {
@@ -93,7 +119,7 @@ func completePolicy(p *v1.Policy) {
 	p.DownAfter = cmp.Or(p.DownAfter, seconds(10))
 	p.ReplaceAfter = cmp.Or(p.ReplaceAfter, seconds(5*60))
 	p.ReturnAfter = cmp.Or(p.ReturnAfter, seconds(60))
-	p.DrainDelay = cmp.Or(p.DrainDelay, seconds(5))
+	p.DrainDelay = cmp.Or(p.DrainDelay, seconds(drainDelay))
 	p.SafeModeAbove = cmp.Or(p.SafeModeAbove, &v1.Percent{Value: 30})
 	p.SafeModeMax = cmp.Or(p.SafeModeMax, seconds(15*60))
 	p.Repair = cmp.Or(p.Repair, v1.Automation_AUTOMATION_AUTO)

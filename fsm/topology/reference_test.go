@@ -105,6 +105,7 @@ services:
   - name: imap
     floor: 1
     drain_timeout: 10m
+    drain_idle: 30s
   - name: smtp-inbound
     floor: 1
     drain_timeout: 1m

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/fsm/schema"
 	"roster/internal/users/usergroup"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
@@ -83,6 +84,7 @@ func (f *findings) rebalanceSessions(t *v1.Topology, s *v1.Service, at path) {
 	keepsUsers := slices.IndexFunc(t.GetPools(), func(p *v1.Pool) bool {
 		return usergroup.On(p.GetUsers()) && slices.Contains(p.GetServices(), s.GetName())
 	})
+	hasDefaultIdle := s.GetName() == "imap" && f.rules.Since(schema.Sixth)
 	switch {
 	case slices.Contains(confirming, s.GetName()):
 		f.AddKey(ruleRebalance, at, s.GetName()+" cannot have rebalance_sessions: a quiet session may wait for the answer that confirms a message",
@@ -90,7 +92,7 @@ func (f *findings) rebalanceSessions(t *v1.Topology, s *v1.Service, at path) {
 	case keepsUsers >= 0:
 		f.AddKey(ruleRebalance, at, fmt.Sprintf("%s cannot have rebalance_sessions: pool %s has `users`, so a user's group decides the node of a session",
 			s.GetName(), t.GetPools()[keepsUsers].GetName()), "remove rebalance_sessions; the groups already follow the capacity of the nodes")
-	case s.GetDrainIdle() == nil:
+	case s.GetDrainIdle() == nil && !hasDefaultIdle:
 		f.AddKey(ruleRebalance, at, "rebalance_sessions needs drain_idle, which says when a session is quiet", "add `drain_idle: 30s` to "+s.GetName())
 	}
 }

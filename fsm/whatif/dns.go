@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"roster/fsm/placement"
+	"roster/fsm/schema"
 	"roster/internal/zone"
 	v1 "roster/proto/roster/v1"
 )
@@ -21,6 +22,12 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 	byID := func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) }
 	before := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former}
 	after := Cluster{Nodes: assigned(before.Nodes, target.Wanted(effective)), Topology: effective, Former: c.Former}
-	faults, warnings := zone.CheckPlanned(before.Traffic(nil).Answer(), after.Traffic(nil).Answer(), effective.GetPolicy().GetDrainDelay().AsDuration())
+	faults, warnings := zone.CheckPlanned(before.Traffic(nil).Answer(), after.Traffic(nil).Answer())
+	tooShort := zone.CheckDrainDelay(effective.GetDns(), effective.GetPolicy().GetDrainDelay().AsDuration())
+	if schema.Number(c.Schema).Since(schema.Sixth) {
+		faults = append(faults, tooShort...)
+	} else { // the defaults of those schemas are too short themselves
+		warnings = append(warnings, tooShort...)
+	}
 	return c.refuseNew(effective, ErrDNS, faults, warnings)
 }

@@ -38,12 +38,19 @@ func TestAPlanChecksTheZone(t *testing.T) {
 	if _, err := c.Plan(file("imap, jmap", "proxied", "7s", "")); !errors.Is(err, whatif.ErrDNS) {
 		t.Errorf("only PROXY endpoints would serve: %v", err)
 	}
+	if _, err := c.Plan(file("imap, jmap", "direct", "7s", ", ttl: 6s")); !errors.Is(err, whatif.ErrDNS) {
+		t.Errorf("a drain would refuse clients that still have the address: %v", err)
+	}
+	usual := file("imap, jmap", "direct", "7s", ", ttl: 60s")
+	usual.Policy = nil
+	if plan, err := c.Plan(usual); err != nil || len(plan.GetNotices()) > 0 {
+		t.Errorf("with the default drain_delay: %v, %v", plan.GetNotices(), err)
+	}
 	without := file("imap, jmap", "direct", "7s", "")
 	without.Dns = nil
 	for want, top := range map[string]*v1.Topology{
 		reasons.DNSZoneEnds:    without,
 		"":                     file("imap, jmap", "proxied", "7s", ", balancers: {us: 192.0.2.1}"),
-		reasons.DNSDrainDelay:  file("imap, jmap", "direct", "7s", ", ttl: 6s"),
 		reasons.DNSLeavesOut:   file("imap, jmap", "direct, proxied", "7s", ""),
 		reasons.DNSRegionEmpty: file("imap, jmap", "direct", "7s", ", balancers: {ue: 192.0.2.1}"),
 		reasons.DNSNamesEnd:    file("imap, jmap", "direct", "7s", ", services: [imap]"),

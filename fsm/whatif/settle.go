@@ -12,7 +12,6 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
-	"roster/fsm/topology"
 	"roster/internal/health"
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
@@ -27,7 +26,7 @@ const maxRounds = 8
 // else is assigned. Floors that can be reached are in force. The error wraps
 // placement.ErrImpossible.
 func (c *Cluster) Under(top *v1.Topology) (*Cluster, error) {
-	settled, _, err := c.settled(topology.Effective(top))
+	settled, _, err := c.settled(c.Effective(top))
 	return settled, err
 }
 

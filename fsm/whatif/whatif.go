@@ -29,6 +29,7 @@ import (
 	"roster/fsm/canonical"
 	"roster/fsm/placement"
 	"roster/fsm/rollout"
+	"roster/fsm/schema"
 	"roster/fsm/topology"
 	"roster/internal/mail/taskreload"
 	"roster/internal/node"
@@ -41,6 +42,8 @@ import (
 type Cluster struct {
 	// Topology in force, with every default filled in; nil if none is.
 	Topology *v1.Topology
+	// Written is that topology without its defaults. It may be nil. Only presets read it.
+	Written *v1.Topology
 	// All registered nodes, in any order.
 	Nodes []*v1.Node
 	// Floors in force, by floor.Key.
@@ -96,13 +99,18 @@ func Offline(nodes []*v1.Node, from *v1.Topology, now time.Time) (*Cluster, erro
 	return c.Under(from)
 }
 
+// Effective returns a topology with the defaults that it would get if it were applied now.
+func (c *Cluster) Effective(top *v1.Topology) *v1.Topology {
+	return topology.EffectiveUnder(schema.Number(c.Schema), top)
+}
+
 // Plan returns what applying a topology would do now. If top is nil, it returns
 // what is still to be done under the topology in force. The error wraps
 // placement.ErrImpossible, ErrDNS, ErrMailboxes or ErrUsers.
 func (c *Cluster) Plan(top *v1.Topology) (*v1.Plan, error) {
 	effective := c.Topology
 	if top != nil {
-		effective = topology.Effective(top)
+		effective = c.Effective(top)
 	}
 	if proto.Equal(effective, c.Topology) {
 		effective = c.Topology

@@ -64,7 +64,7 @@ func (f *fixture) apply(pools string) {
 	f.t.Helper()
 	const text = `
 name: t
-policy: {down_after: %s, return_after: %s, drain_delay: 2s}
+policy: {down_after: %s, return_after: %s, drain_delay: 4s}
 dns: {zone: cluster.test, ttl: 2s}
 pools: [%s]
 `

@@ -68,7 +68,7 @@ func (p *publisher) leftOut(servers []*v1.BackendServer) map[string][]string {
 
 // CheckPlanned is like Check for the cluster after a plan. It also warns of settings that do not
 // fit, and of names that the cluster has before the plan and then loses.
-func CheckPlanned(before, after *v1.Traffic, drainDelay time.Duration) (faults, warnings []*v1.Reason) {
+func CheckPlanned(before, after *v1.Traffic) (faults, warnings []*v1.Reason) {
 	d, old := after.GetDns(), before.GetDns()
 	ends := old != nil && (d == nil || naming.Absolute(d.GetZone()) != naming.Absolute(old.GetZone()))
 	if ends {
@@ -79,9 +79,6 @@ func CheckPlanned(before, after *v1.Traffic, drainDelay time.Duration) (faults, 
 	}
 	faults, found := Check(after)
 	warnings = append(warnings, found...)
-	if ttl := d.GetTtl().AsDuration(); drainDelay < ttl+spreadTime {
-		warnings = append(warnings, reasons.New(reasons.DNSDrainDelay, "drain_delay", duration.Text(drainDelay), "ttl", duration.Text(ttl), "needed", duration.Text(ttl+spreadTime)))
-	}
 	for _, region := range slices.Sorted(maps.Keys(d.GetBalancers())) {
 		isThere := func(s *v1.BackendServer) bool { return s.GetRegion() == region }
 		if !slices.ContainsFunc(after.GetBackends(), func(b *v1.Backend) bool { return slices.ContainsFunc(b.GetServers(), isThere) }) {
@@ -95,6 +92,15 @@ func CheckPlanned(before, after *v1.Traffic, drainDelay time.Duration) (faults, 
 		}
 	}
 	return faults, append(warnings, changedStores(before, after)...)
+}
+
+// CheckDrainDelay returns a fault if a draining node would refuse clients that still have its address. d may be nil.
+func CheckDrainDelay(d *v1.Dns, delay time.Duration) []*v1.Reason {
+	ttl := d.GetTtl().AsDuration()
+	if d == nil || delay >= ttl+spreadTime {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.DNSDrainDelay, "drain_delay", duration.Text(delay), "ttl", duration.Text(ttl), "needed", duration.Text(ttl+spreadTime))}
 }
 
 // changedStores warns if the name of a service begins to lead to only one of several stores, or

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	miekg "github.com/miekg/dns"
@@ -168,7 +167,7 @@ func TestAPlanSaysWhichOfSeveralStoresKeepsTheName(t *testing.T) {
 		before, after *whatif.Cluster
 		warns         bool
 	}{{one, one, false}, {one, two, true}, {two, two, false}, {two, one, true}} {
-		if _, warnings := zone.CheckPlanned(answer(c.before), answer(c.after), time.Minute); strings.Contains(codes(warnings), reasons.DNSOneStore) != c.warns {
+		if _, warnings := zone.CheckPlanned(answer(c.before), answer(c.after)); strings.Contains(codes(warnings), reasons.DNSOneStore) != c.warns {
 			t.Errorf("from %d to %d stores: %v", len(c.before.Nodes), len(c.after.Nodes), reasons.Texts(warnings))
 		}
 	}

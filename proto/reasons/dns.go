@@ -32,7 +32,7 @@ var dnsTexts = map[string]string{
 	DNSNameTaken:   `{{.service}} and another service or pool both need the DNS name {{.name}}; fix: rename the pool or the service`,
 	DNSTooMany:     `the DNS name {{.name}} has only {{.published}} of its {{.addresses}} addresses; fix: use the names of the regions, or name balancers in dns.balancers`,
 	DNSLoopback:    `the zone {{.zone}} has loopback addresses; clients on other hosts cannot reach them`,
-	DNSDrainDelay:  `drain_delay ({{.drain_delay}}) is too short for a DNS ttl of {{.ttl}}, so a draining node may refuse clients that still have its address; fix: set policy.drain_delay to at least {{.needed}}`,
+	DNSDrainDelay:  `drain_delay ({{.drain_delay}}) is too short for a DNS ttl of {{.ttl}}, so a draining node may refuse clients that still have its address; fix: remove policy.drain_delay, or set it to at least {{.needed}}`,
 	DNSRegionEmpty: `dns.balancers names the region {{.region}}, which has no node`,
 	DNSNamesEnd:    `DNS no longer has {{list .names}}; change the records and clients that point there`,
 	DNSOneStore:    `the DNS name {{.name}} will lead only to the store of {{list .nodes}}; if users of this name have their mail in another store, put the pool of that store first in the topology, or give them that pool's DNS name`,

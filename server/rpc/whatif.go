@@ -12,7 +12,6 @@ import (
 	"roster/fsm/floor"
 	"roster/fsm/placement"
 	"roster/fsm/planner"
-	"roster/fsm/topology"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/scale"
@@ -162,7 +161,7 @@ func (w *WhatIf) Explain(ctx context.Context, r *v1.ExplainRequest) (*v1.Explain
 	}
 	if top != nil {
 		// The nodes stay as they are. Only the wanted topology comes from the file.
-		effective := topology.Effective(top)
+		effective := c.Effective(top)
 		c.Floors = floor.Advance(c.Floors, effective, floor.PartsOf(c.Floors), floor.CountServers(c.Nodes, c.Floors))
 		c.Topology, c.Prefer, c.Sizes = effective, nil, c.SizesUnder(effective)
 	}

@@ -22,7 +22,7 @@ func TestTheDelayOfADrainCountsFromWhenTheSecondariesKnow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(d *testCluster) {
 				d.Register("n", "imap")
-				d.Apply("name: t\npools: [{name: all, services: [imap], all: true}]\nservices: [{name: imap, floor: 0, drain_timeout: 1m}]\ndns: {zone: z.test}\n")
+				d.Apply("name: t\npools: [{name: all, services: [imap], all: true}]\nservices: [{name: imap, floor: 0, drain_timeout: 1m}]\ndns: {zone: z.test, ttl: 2s}\npolicy: {drain_delay: 5s}\n")
 				d.Move("n", v1.Action_ACTION_START, "all", "test", "imap")
 				confirm := func(version uint64) {
 					d.Must(fsm.Command(&storev1.ConfirmZone{HasSecondaries: true, Version: version}))

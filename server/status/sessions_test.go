@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	sessionsStay   = reasons.New(reasons.SessionsStay, "service", "imap")
+	sessionsStay   = reasons.New(reasons.SessionsStay, "service", "imap", "idle", "yes")
 	sessionsMove   = reasons.New(reasons.SessionsRebalancing, "ended", "8", "surplus", "30")
 	mail1Overloads = reasons.New(reasons.NodesOverloaded, "pool", "mailbox", "services", "imap", "nodes", "mail-1", "room", "mail-2",
 		"fullest", "mail-1", "load", "41", "metric", "sessions", "percent", "410")

@@ -50,6 +50,9 @@ func (d *drawing) drawCluster(seed uint64) {
 		d.Cluster.Schema = heldSchema
 	}
 	d.policy = policy{drainDelay: pick(d, []time.Duration{0, 5, 5, 5, 6, 8}) * time.Second}
+	if !d.has(MaxSchema) { // newer schemas refuse a delay that is too short for the zone's TTL
+		d.policy.drainDelay = max(d.policy.drainDelay, 4*time.Second)
+	}
 	if d.has(Approve) || d.has(Join) && d.oneIn(2) || d.oneIn(10) {
 		const auto, approve = v1.Automation_AUTOMATION_AUTO, v1.Automation_AUTOMATION_APPROVE
 		choice := pick(d, [][2]v1.Automation{{auto, approve}, {approve, auto}, {approve, approve}, {approve, approve}})

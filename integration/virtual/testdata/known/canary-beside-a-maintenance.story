@@ -1,7 +1,7 @@
 # A canary begins while a maintenance drains a node, and two hosts are off. It passes although a service that
 # returned meanwhile has served for less than the bake.
 breaks work/short-bake/canary
-cluster imap smtp-inbound combined=yes latency=5ms round-trip=200 seed=8 writes=yes
+cluster imap smtp-inbound combined=yes latency=5ms round-trip=200 schema=5 seed=8 writes=yes
 host mail-1 region=b store=a zone=b1
 host mail-2 region=c store=a zone=c2
 host mail-3 region=a store=a zone=a1

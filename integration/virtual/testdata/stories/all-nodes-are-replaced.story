@@ -1,5 +1,5 @@
 # All nodes are removed. The first new one must not wait for others, as in a new cluster.
-cluster imap smtp-inbound round-trip=200 seed=1798449544792
+cluster imap smtp-inbound round-trip=200 schema=5 seed=1798449544792
 host mail-1 region=c store=a zone=c2
 host mail-2 region=a store=a zone=a2
 11s remove mail-1 for=44s how=drained

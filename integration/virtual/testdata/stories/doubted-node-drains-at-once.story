@@ -1,5 +1,5 @@
 # A node works, but its check fails, so it is replaced. With drain_delay 0, the operator accepts that DNS is late.
-cluster imap smtp-inbound round-trip=200 seed=1439
+cluster imap smtp-inbound round-trip=200 schema=5 seed=1439
 host mail-1 region=a store=a zone=a2
 host mail-2 region=a store=b zone=a1
 host mail-3 region=a store=a zone=a2

@@ -1,5 +1,5 @@
 # A freeze holds the starts of an approved plan. They need no second approval.
-cluster imap smtp-inbound housekeeping round-trip=200 seed=36
+cluster imap smtp-inbound housekeeping round-trip=200 schema=5 seed=36
 host mail-1 region=b store=a zone=b1
 host mail-2 region=a store=a zone=a2
 host mail-3 region=b store=a zone=b2

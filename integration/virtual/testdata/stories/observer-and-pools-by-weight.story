@@ -54,7 +54,7 @@ policy:
   safe_mode_max: 1m
   repair: approve
   rebalance: auto
-  drain_delay: 0s
+  drain_delay: 4s
 dns:
   zone: cluster.test
   ttl: 2s
@@ -92,7 +92,7 @@ policy:
   safe_mode_max: 1m
   repair: approve
   rebalance: auto
-  drain_delay: 0s
+  drain_delay: 4s
 dns:
   zone: cluster.test
   ttl: 2s

@@ -1,6 +1,6 @@
 # mail-2 hangs, and mail-1 gets no answers from the members. Once it counts as down, it says nothing about
 # the check of mail-2, which stays closed.
-cluster imap smtp-inbound latency=1ms round-trip=200 seed=1798874067026
+cluster imap smtp-inbound latency=1ms round-trip=200 schema=5 seed=1798874067026
 host mail-1 region=a store=a zone=a2
 host mail-2 region=b store=a zone=b1
 host mail-3 region=a store=a zone=a2
