@@ -198,10 +198,10 @@ var conditions = [last + 1]condition{
 	MayNotSend: {
 		reason: reasons.NodeMayNotSend,
 		ofService: func(r *Rules, a Ask, s *Service) bool {
-			return SendingBlocks(a.Node.Node, s.GetName(), r.domains) != nil
+			return SendingBlocks(a.Node.Node, s.GetName(), r.senders) != nil
 		},
 		args: func(r *Rules, a Ask, s *Service) []string {
-			return []string{"fix", SendingBlocks(a.Node.Node, s.GetName(), r.domains).GetFix()}
+			return []string{"fix", SendingBlocks(a.Node.Node, s.GetName(), r.senders).GetFix()}
 		},
 	},
 }

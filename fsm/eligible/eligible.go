@@ -73,8 +73,8 @@ func (r *Rules) Failed(a Ask) Code {
 
 // SendingBlocks returns the failed check for which a service must not start on a node, or nil. It
 // never concerns a service that the node has.
-func SendingBlocks(n *v1.Node, service string, domains []string) *v1.SenderFault {
-	if fault := health.SenderRefused(n, domains); fault != nil && health.BeginsToSend(n, service) {
+func SendingBlocks(n *v1.Node, service string, senders health.Senders) *v1.SenderFault {
+	if fault := senders.Refused(n); fault != nil && health.BeginsToSend(n, service) {
 		return fault
 	}
 	return nil

@@ -29,7 +29,7 @@ type Rules struct {
 	mailboxes     MailboxRule
 	hasDeliveries bool // some MTA delivers on its own host
 
-	domains []string // those of smtp-outbound
+	senders health.Senders
 	policy  *v1.Policy
 	now     time.Time
 	frozen  func(*v1.Node) bool
@@ -104,7 +104,7 @@ func New(top *v1.Topology, pools []*v1.Pool, nodes []*v1.Node, now time.Time, fr
 		}
 		r.Pools = append(r.Pools, p)
 	}
-	r.hasAlwaysOn, r.domains, r.groupings = r.alwaysOn(nodes), health.SenderDomains(top), health.Groupings(nodes)
+	r.hasAlwaysOn, r.senders, r.groupings = r.alwaysOn(nodes), health.SendersOf(top, nodes), health.Groupings(nodes)
 	r.hasUsers = health.AsksForUsers(top) || len(r.groupings) > 0
 	r.mailboxes = MailboxRuleOf(top, nodes)
 	r.findMailboxes(nodes)
@@ -152,7 +152,7 @@ func (r *Rules) Nodes(nodes []*v1.Node) []Node {
 		f := flags[3*services*i : 3*services*(i+1)]
 		n := &out[i]
 		*n = Node{Node: msg, Runs: f[:services], Ready: f[services : 2*services], Fails: f[2*services:], blocked: OnNode(msg)}
-		n.failed = len(msg.GetBackoffs()) > 0 || health.SenderRefused(msg, r.domains) != nil || guardsMailboxes
+		n.failed = len(msg.GetBackoffs()) > 0 || r.senders.Refused(msg) != nil || guardsMailboxes
 		if i > 0 && msg.GetClaims() == nodes[i-1].GetClaims() { // simulations share equal claims
 			n.Runs = out[i-1].Runs
 		} else {

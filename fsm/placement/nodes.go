@@ -65,7 +65,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 	// All nodes share these two allocations.
 	services := slices.Repeat([]serviceFacts{{pool: noPool}}, len(c.services)*len(nodes))
 	flags := make([]bool, 2*len(c.pools)*len(nodes))
-	domains := health.SenderDomains(c.top)
+	senders := health.SendersOf(c.top, records)
 	for i, msg := range records {
 		nodes[i] = nodeFacts{
 			Node: msg, host: &hosts[i], services: chunk(services, i, len(c.services)),
@@ -74,7 +74,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		}
 		c.readDaemons(&nodes[i])
 		c.readAssignments(&nodes[i])
-		c.readHealth(&nodes[i], domains)
+		c.readHealth(&nodes[i], senders)
 	}
 	c.keepSlotsInSharedFaults(nodes)
 	return nodes, nil
@@ -102,13 +102,13 @@ func (c *cluster) readDaemons(n *nodeFacts) {
 }
 
 // readHealth records how well each service works on a node, or probably would.
-func (c *cluster) readHealth(n *nodeFacts, domains []string) {
+func (c *cluster) readHealth(n *nodeFacts, senders health.Senders) {
 	for s, service := range c.services {
 		grade := health.Gone
 		if !n.down {
 			grade = health.Of(n.Node, service.GetName()).Preference()
 		}
-		if health.SenderUnknown(n.Node, domains) && health.BeginsToSend(n.Node, service.GetName()) {
+		if senders.Unknown(n.Node) && health.BeginsToSend(n.Node, service.GetName()) {
 			grade = max(grade, health.Unknown) // a node should begin to send only after its checks
 		}
 		n.services[s].worse = uint8(grade - health.Good)

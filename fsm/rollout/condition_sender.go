@@ -12,18 +12,18 @@ import (
 // once its topology is in force. So the plan of another topology does not wait. A node that is not heard
 // may have a newer result than its record.
 func mayNotSend(w *wave) rule[change] {
-	domains := health.SenderDomains(w.Topology)
-	if len(domains) == 0 {
+	senders := health.SendersOf(w.Topology, w.Nodes)
+	if !senders.NeedPTR {
 		return rule[change]{}
 	}
 	return rule[change]{check: func(c change) *refusal {
 		n := c.task.host.Node
 		for _, t := range append([]*task{c.task}, c.with...) {
-			switch fault := eligible.SendingBlocks(n, t.service, domains); {
+			switch fault := eligible.SendingBlocks(n, t.service, senders); {
 			case c.kind != v1.Action_ACTION_START:
 			case fault != nil:
 				return &refusal{why: reasons.OfSenderFault(fault, n.GetId()), temporary: true}
-			case w.Revision > 0 && (health.SenderUnchecked(n, domains) || !c.task.host.heard) && health.BeginsToSend(n, t.service):
+			case w.Revision > 0 && (senders.AwaitsCheck(n) || !c.task.host.heard) && health.BeginsToSend(n, t.service):
 				return &refusal{why: reasons.New(reasons.SenderUnchecked, "service", t.service, "node", n.GetId()), temporary: true}
 			}
 		}

@@ -43,7 +43,7 @@ type rules struct {
 	wheres    []map[string]*v1.LabelValues
 	lists     []func(*v1.Node) bool // each reports whether a node is in one `nodes` or `exclude` of a pool
 	scopes    []string              // scopes of freezes
-	domains   []string              // those of smtp-outbound
+	senders   health.Senders
 	policy    *v1.Policy
 	now       time.Time
 	preferred map[string]string // by node id: the pools that the node returns to after an abort
@@ -53,7 +53,7 @@ type rules struct {
 
 func (c *Cluster) rules() *rules {
 	r := &rules{labels: slices.Clone(eligible.BuiltinLabels), policy: c.Topology.GetPolicy(), now: c.Now, preferred: map[string]string{}}
-	r.servers, r.domains = serversByNode(floor.FindShared(c.Nodes)), health.SenderDomains(c.Topology)
+	r.servers, r.senders = serversByNode(floor.FindShared(c.Nodes)), health.SendersOf(c.Topology, c.Nodes)
 	r.unfenced = failedFenceTests(c.Nodes)
 	for _, p := range c.Topology.GetPools() {
 		for _, key := range p.GetSpread() {
@@ -163,8 +163,8 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 		}
 	}
 	fmt.Fprint(b, n.GetUserGroups() > 0)
-	if len(r.domains) > 0 {
-		fmt.Fprint(b, health.SenderRefused(n, r.domains) != nil, health.SenderUnknown(n, r.domains), health.SenderUnchecked(n, r.domains))
+	if r.senders.NeedPTR {
+		fmt.Fprint(b, r.senders.Refused(n) != nil, r.senders.Unknown(n), r.senders.AwaitsCheck(n))
 	}
 }
 
@@ -181,7 +181,7 @@ func (r *rules) set(b *strings.Builder, n *v1.Node) {
 		}
 		fmt.Fprint(b, "\x00", health.FlagsOf(report), since.UnixNano(), a.GetChangeTime().AsTime().UnixNano(), a.GetRevision())
 		fmt.Fprint(b, "\x00", a.GetUnreadyTime().AsTime().UnixNano(), a.GetRestartTime().AsTime().UnixNano(), n.GetReturnTime().AsTime().UnixNano())
-		fmt.Fprint(b, "\x00", a.GetDnsWait().AsDuration(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(), n.GetReportedGeneration() < n.GetGeneration())
+		fmt.Fprint(b, "\x00", a.GetDnsWait().AsDuration(), a.GetDrainDelay().AsDuration(), a.GetDrainTimeout().AsDuration(), node.AgentLags(n))
 		fmt.Fprint(b, "\x00", report.GetQueuedMessages() > 0, report.GetQueueKept(), node.StartLimit(report))
 	}
 }

@@ -86,10 +86,10 @@ func (m *fixer) fixes(g *lossGroup) []*v1.Reason {
 
 // refusedSender returns the fix for the first node that may not replace a lost service, because it may not send.
 func (m *fixer) refusedSender(g *lossGroup) []*v1.Reason {
-	domains := health.SenderDomains(m.s.c.Topology)
+	senders := health.SendersOf(m.s.c.Topology, m.s.nodes)
 	for i, n := range m.s.nodes {
 		for _, key := range g.after {
-			if fault := eligible.SendingBlocks(n, m.s.c.Floors[m.s.keys[key]].GetService(), domains); fault != nil && !slices.Contains(g.nodes, i) {
+			if fault := eligible.SendingBlocks(n, m.s.c.Floors[m.s.keys[key]].GetService(), senders); fault != nil && !slices.Contains(g.nodes, i) {
 				return []*v1.Reason{reasons.Quote(fault.GetFix())}
 			}
 		}
@@ -187,7 +187,7 @@ func (m *fixer) try(c candidate) *lossAnalysis {
 	}
 	as := *m.s.c
 	as.Nodes = append(slices.Clone(as.Nodes), c.nodes...)
-	settled, target, err := as.settled(topology.Effective(top))
+	settled, target, err := as.settled(as.Effective(top))
 	if err != nil || len(target.Shortages) > m.shortages() {
 		return nil
 	}

@@ -67,15 +67,15 @@ func (c *Cluster) doubtfulSlots(target *placement.Target) (notices []*v1.Reason)
 // could begin to send.
 func (c *Cluster) senders(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	out := slice.Find(effective.GetServices(), (*v1.Service).GetName, node.Outbound)
-	if len(out.GetDomains()) > 0 {
-		refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return health.SenderRefused(n, out.GetDomains()) != nil })
-		if len(refused) > 0 {
-			notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
-		}
-		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool { return health.SenderUnchecked(n, out.GetDomains()) }) {
-			notices = append(notices, reasons.New(reasons.DomainsUnchecked))
-		}
-	} else if out != nil && len(out.GetRequires()) == 0 {
+	senders := health.SendersOf(effective, c.Nodes)
+	refused := slice.Filter(c.Nodes, func(n *v1.Node) bool { return senders.Refused(n) != nil })
+	if out != nil && len(refused) > 0 {
+		notices = append(notices, reasons.New(reasons.NodeMayNotSend, "nodes", reasons.List(slice.Map(refused, (*v1.Node).GetId))))
+	}
+	if slices.ContainsFunc(c.Nodes, senders.AwaitsCheck) {
+		notices = append(notices, reasons.New(reasons.DomainsUnchecked))
+	}
+	if out != nil && len(out.GetDomains()) == 0 && len(out.GetRequires()) == 0 {
 		slots := target.Wanted(effective)
 		if slices.ContainsFunc(c.Nodes, func(n *v1.Node) bool {
 			return slots[n.GetId()][node.Outbound] == "" && node.Claim(n, node.Outbound) != nil && node.Sender(n).GetRelayHost() == ""

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -142,10 +143,21 @@ func (r driver) LookupIPAddr(_ context.Context, name string) ([]net.IPAddr, erro
 
 func (driver) LookupMX(context.Context, string) ([]*net.MX, error) { return nil, errNoRecord }
 
-// mayNotSend reports whether the topology has domains, and DNS has last told the agent that a record is missing.
+// mayNotSend reports whether DNS has last told the agent that a record is missing. Without domains, only a PTR record
+// counts, and only if DNS has shown that of another host.
 func (d *mailDaemon) mayNotSend() bool {
-	if health.SenderDomains(d.h.w.learnt.written) == nil {
-		clear(d.lacked) // the agent forgets its results
+	if health.SenderDomains(d.h.w.learnt.written) != nil {
+		return d.lacked[noPTR] || d.lacked[noSPF]
 	}
-	return d.lacked[noPTR] || d.lacked[noSPF]
+	delete(d.lacked, noSPF) // the agent forgets that result
+	return d.lacked[noPTR] && slices.ContainsFunc(d.h.w.hosts, (*host).hasShownItsPTR)
+}
+
+func (h *host) hasShownItsPTR() bool {
+	for _, d := range h.daemons {
+		if lacked, asked := d.lacked[noPTR]; asked && !lacked {
+			return true
+		}
+	}
+	return false
 }

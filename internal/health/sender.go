@@ -1,11 +1,8 @@
 package health
 
 import (
-	"slices"
-
 	"roster/internal/diagnosis"
 	"roster/internal/node"
-	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -29,7 +26,7 @@ func readSender(s subject) reading {
 	if len(sender.GetDomains()) == 0 || !Sends(s.node, s.service) {
 		return reading{}
 	}
-	if fault := SenderRefused(s.node, sender.GetDomains()); fault != nil {
+	if fault := (Senders{Domains: sender.GetDomains(), NeedPTR: true}).Refused(s.node); fault != nil {
 		return failure(diagnosis.Text{Cause: "receivers refuse its mail", Fix: fault.GetFix()})
 	}
 	switch {
@@ -39,24 +36,4 @@ func readSender(s subject) reading {
 		return reading{} // nothing can be tried without a public address
 	}
 	return reading{value: NoResult, detail: sender.GetUnknown(), parts: sender.GetUnknownDiagnosis()}
-}
-
-// SenderFaults returns the failed checks of a node that matter for some domains.
-func SenderFaults(n *v1.Node, domains []string) []*v1.SenderFault {
-	if len(domains) == 0 {
-		return nil
-	}
-	return slice.Filter(node.Sender(n).GetFaults(), func(f *v1.SenderFault) bool {
-		return f.GetCheck() != v1.SenderCheck_SENDER_CHECK_SPF || slices.Contains(domains, f.GetName())
-	})
-}
-
-// SenderRefused returns a fault for which receivers refuse the mail of a node, or nil.
-func SenderRefused(n *v1.Node, domains []string) *v1.SenderFault {
-	for _, f := range SenderFaults(n, domains) {
-		if f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO {
-			return f
-		}
-	}
-	return nil
 }

@@ -48,7 +48,7 @@ var identityTexts = map[string]string{
 		"; fix: repair that first; if the repair needs the stop, first run `roster node drain {{.node}} --wait`",
 	NodeWouldNotReturn: `{{.node}} would not get its services back after a drain`,
 	DomainsUnchecked:   "agents check new `domains` only after you apply the topology, so the nodes that send may differ from this plan",
-	SendingMayMove:     "after a failure, smtp-outbound can move to any node, even to one without PTR or SPF records; to prevent that, set `domains` for smtp-outbound",
+	SendingMayMove:     "after a failure, smtp-outbound can move to a node that your SPF record does not allow; to prevent that, set `domains` for smtp-outbound",
 	QueueGrows:         `the queue of {{.daemon}} on {{.node}} keeps growing, and has {{plural .deferred "deferred message"}}`,
 }
 

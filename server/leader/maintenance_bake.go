@@ -74,7 +74,7 @@ func (v *maintenanceView) unready(n *v1.Node) (why *v1.Reason, failed bool) {
 			return health.NotWorking(n, c.GetName()), false
 		}
 	}
-	return cmp.Or(stop.Unfit(n, v.cluster.Topology, target.Shortages), v.notBackInPool(n, target)), false
+	return cmp.Or(stop.Unfit(n, v.cluster, target.Shortages), v.notBackInPool(n, target)), false
 }
 
 // lastingDoubt returns why a baking node must lose its clients although no check fails, or nil.

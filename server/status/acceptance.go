@@ -83,13 +83,13 @@ func refusedCertificate(r *v1.Reason, closed []*v1.Reason) *problem {
 func (t *sources) senders() []*problem {
 	var refused []*problem
 	var unknown []*v1.Reason
-	domains := health.SenderDomains(t.f.traffic.Topology)
+	senders := health.SendersOf(t.f.traffic.Topology, t.f.nodes)
 	for _, n := range slice.Filter(t.f.nodes, node.Live) {
-		for _, f := range health.SenderFaults(n, domains) {
+		for _, f := range senders.Faults(n) {
 			r := reasons.OfSenderFault(f, n.GetId())
-			refused = append(refused, faultIf(health.SendsAlthoughRefused(n, domains) != nil && r.GetArgs()["check"] != "helo", r))
+			refused = append(refused, faultIf(senders.SendsAlthoughRefused(n) != nil && r.GetArgs()["check"] != "helo", r))
 		}
-		if health.SenderUnknown(n, domains) {
+		if senders.Unknown(n) {
 			why := reasons.QuoteAgent(node.Sender(n).GetUnknown(), node.Sender(n).GetUnknownDiagnosis())
 			unknown = append(unknown, reasons.With(reasons.New(reasons.SenderUnknown, "nodes", n.GetId()), why))
 		}

@@ -20,9 +20,7 @@ func (c Config) round(ctx context.Context, q question, last record) record {
 	found := c.ask(ctx, last.Settings)
 	s := identity(c.Given, found)
 	next := record{Question: q, Settings: found, Sender: s, Fixes: map[string]string{}}
-	if s.Domains = q.Domains; len(q.Domains) == 0 {
-		return next
-	}
+	s.Domains = q.Domains
 	dns := c.DNS
 	if dns == nil {
 		dns = &resolver{servers: nameServers("/")}

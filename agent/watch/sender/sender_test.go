@@ -159,8 +159,8 @@ func TestResultsOutliveDNSTheDaemonAndTheAgent(t *testing.T) {
 		h, dir := goodHost(), t.TempDir()
 		delete(h.records, ptr)
 		r := run(t, h, dir)
-		if s := r.after(time.Hour); len(s.GetAddresses()) != 1 || h.queries.Load() > 0 {
-			t.Fatal("without domains:", s, h.queries.Load())
+		if s := r.after(time.Hour); len(s.GetAddresses()) != 1 || len(s.GetFaults()) != 1 || s.GetFaults()[0].GetCheck() != v1.SenderCheck_SENDER_CHECK_PTR {
+			t.Fatal("without domains:", s)
 		}
 		r.hear("a.test")
 		want := r.after(0)

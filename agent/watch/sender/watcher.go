@@ -54,7 +54,9 @@ func inspect(ctx context.Context, in watch.Inspection, c *filev1.DaemonCheck) {
 	cfg := configOf(in.Daemon)
 	cfg.Runner.Spec.Dir = filepath.Join(in.Host.Dir, "daemons", in.Spec.Name) // for the domains that the agent has stored
 	c.Sender = Once(ctx, cfg)
+	// Without domains, only the members know whether a fault counts.
+	counts := len(c.GetSender().GetDomains()) > 0
 	for _, f := range c.GetSender().GetFaults() {
-		watch.AddReason(c, f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO, reasons.OfSenderFault(f, in.Host.Node))
+		watch.AddReason(c, counts && f.GetCheck() != v1.SenderCheck_SENDER_CHECK_HELO, reasons.OfSenderFault(f, in.Host.Node))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"roster/fsm/eligible"
+	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -14,7 +15,7 @@ import (
 // WouldNotReturn says why a node would not get its services back after a drain, or returns nil.
 func WouldNotReturn(n *v1.Node, t *v1.Topology, nodes []*v1.Node) *v1.Reason {
 	why := Only(health.CertificateProblems(n), reasons.MailCertificateFile)
-	if fault := health.SendsAlthoughRefused(n, health.SenderDomains(t)); fault != nil {
+	if fault := health.SendersOf(t, nodes).SendsAlthoughRefused(n); fault != nil {
 		why = append(why, reasons.OfSenderFault(fault, n.GetId()))
 	}
 	if refusal := eligible.RefusalAfterDrain(t, nodes, n); refusal != nil {
@@ -43,14 +44,15 @@ func NotStarting(n *v1.Node, matters func(service string) bool) *v1.Reason {
 
 // Unfit returns the fault for which a node gets no services after a drain, or nil. A node that receivers
 // refuse may never have sent, so that counts only while a pool lacks it.
-func Unfit(n *v1.Node, t *v1.Topology, shortages []*v1.Shortage) *v1.Reason {
+func Unfit(n *v1.Node, c *whatif.Cluster, shortages []*v1.Shortage) *v1.Reason {
 	if fault := health.GuardFault(n, node.Users(n).GetGrouping()).Quote(); fault != nil {
 		return reasons.With(reasons.New(reasons.NoUserGuard, "nodes", n.GetId()), fault)
 	}
-	refused := func(service string) bool { return eligible.SendingBlocks(n, service, health.SenderDomains(t)) != nil }
-	for _, p := range t.GetPools() {
+	senders := health.SendersOf(c.Topology, c.Nodes)
+	refused := func(service string) bool { return eligible.SendingBlocks(n, service, senders) != nil }
+	for _, p := range c.Topology.GetPools() {
 		if slice.Find(shortages, (*v1.Shortage).GetPool, p.GetName()) != nil && eligible.Selects(p)(n) && slices.ContainsFunc(p.GetServices(), refused) {
-			return reasons.OfSenderFault(health.SenderRefused(n, health.SenderDomains(t)), n.GetId())
+			return reasons.OfSenderFault(senders.Refused(n), n.GetId())
 		}
 	}
 	return nil
