@@ -90,10 +90,10 @@ func (c *cluster) settings(name string) *v1.Service {
 }
 
 // isJudged reports whether a service on a node has long sessions that another node could have. With `users`,
-// the groups of users decide that.
+// the groups of users decide that. A proxy of the operator would send each client back to its node.
 func (c *cluster) isJudged(n *v1.Node, name string) bool {
 	traits, store := service.Of(name), node.Store(n, name)
-	isLong := traits.Long && !traits.Confirms || c.settings(name).GetRebalanceSessions()
+	isLong := traits.Long && !traits.Confirms && !node.Claim(n, name).GetUserProxy() || c.settings(name).GetRebalanceSessions()
 	keepsUsers := node.HasUsers(n, name) && usergroup.On(c.UserTable(store).GetGrouping())
 	return isLong && store != node.Local && !node.Unplaced(n, name) && !keepsUsers
 }
