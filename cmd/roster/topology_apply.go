@@ -25,15 +25,8 @@ In a script, add one of these flags:
 - --plan ID applies it only if the plan is still the one that "roster topology plan" showed.
   That command prints the ID in the line "Basis".
 
-You need --allow-stop for these changes:
-
-- The change removes a service from all nodes. Clients then cannot use that service at all.
-- The change stops more than 20 % of the services that run on the nodes. Their clients must
-  connect again, to other nodes.
-- The change leaves mailboxes without a node that serves them. Their users cannot read mail.
-
---allow-stop does not let the remaining services fall below their floors. That needs
---allow-below-floor.
+The command refuses a dangerous change, and names the --allow flag that accepts it. A change
+of the model needs none.
 
 The command also fails if the cluster would not survive a failure that is listed under
 "survives" in the topology. To test all this without a change, run
@@ -58,7 +51,7 @@ The command also fails if the cluster would not survive a failure that is listed
 			response, err := call(ctx, sh, topology.ApplyTopology, &v1.ApplyTopologyRequest{
 				RequestId: change.id(link), Source: source, FileName: name,
 				ExpectedRevision: change.expected.get(), Basis: basis,
-				AllowStop: change.allowed.Stop, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
+				AllowStop: change.allowed.Stop, AllowEnd: change.allowed.End, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
 			})
 			if err != nil {
 				return 0, err
@@ -96,7 +89,7 @@ command shows the plan and asks you to confirm it.`,
 			response, err := call(ctx, sh, topology.RollbackTopology, &v1.RollbackTopologyRequest{
 				RequestId: change.id(link), Revision: number,
 				ExpectedRevision: change.expected.get(), Basis: basis,
-				AllowStop: change.allowed.Stop, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
+				AllowStop: change.allowed.Stop, AllowEnd: change.allowed.End, AllowShortage: change.allowed.Shortage, AllowBelowFloor: change.allowed.BelowFloor,
 			})
 			if err != nil {
 				return 0, err

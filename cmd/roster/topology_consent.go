@@ -16,7 +16,8 @@ import (
 
 // addConsentFlags adds the flags that accept the consequences of a topology.
 func addConsentFlags(cmd *cobra.Command, given *consent.Given) {
-	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that removes a service from all nodes, stops over 20 % of the running services (their clients must reconnect), or leaves mailboxes without a node (their users cannot read mail)")
+	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that leaves mailboxes without a node (their users cannot read mail), or uses over 20 % fewer nodes")
+	cmd.Flags().StringSliceVar(&given.End, "allow-end", nil, "allow a change that ends these services or this DNS zone; `names` are separated by commas")
 	cmd.Flags().BoolVar(&given.Shortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&given.BelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
 }
@@ -60,7 +61,7 @@ func refusePlan(begin string, plan *v1.Plan, given consent.Given) error {
 func needsSentence(plan *v1.Plan, needs []string) string {
 	var flags, why []string
 	for _, need := range needs {
-		flags, why = append(flags, view.NeedFlag(need)), append(why, view.NeedWhy(plan, need))
+		flags, why = append(flags, view.NeedFlag(plan.GetEnds(), need)), append(why, view.NeedWhy(plan, need))
 	}
 	return strings.Join(why, "; ") + "\n  fix: to accept this, run it again with " + strings.Join(flags, " ")
 }

@@ -40,7 +40,7 @@ you also give --detailed-exitcode. Add the same --allow flags that you would giv
 
 To approve moves that Roster proposes by itself, use "roster plan" instead.` + offlineHelp,
 		Example: `  roster topology plan -f mail.yaml
-  roster topology plan -f mail.yaml --check --allow-stop
+  roster topology plan -f mail.yaml --check
   roster topology plan --revision 3
   roster topology plan -f new.yaml --nodes nodes.yaml --from old.yaml -o json`,
 	}

@@ -234,10 +234,10 @@ func TestAPlanNeedsTheSameConsentOnlineAndOffline(t *testing.T) {
 	}{
 		{begin, nil},
 		{begin + "# a comment\n", nil},
-		{"name: t\npools:\n  - {name: imap, services: [imap], count: 3}\n", []string{whatif.NeedAllowStop}},
+		{"name: t\npools:\n  - {name: imap, services: [imap], count: 3}\n", []string{whatif.NeedAllowEnd}},
 		{"name: t\npools:\n  - {name: imap, services: [imap], count: 1}\n  - {name: jmap, services: [jmap], count: 1}\n", []string{whatif.NeedAllowStop}},
 		{"name: t\npools:\n  - {name: imap, services: [imap], count: 3}\n  - {name: jmap, services: [jmap], count: 1}\n", []string{whatif.NeedAllowShortage}},
-		{"name: t\npools:\n  - {name: other, services: [jmap], count: 4}\n", []string{whatif.NeedAllowShortage, whatif.NeedAllowStop}},
+		{"name: t\npools:\n  - {name: other, services: [jmap], count: 4}\n", []string{whatif.NeedAllowShortage, whatif.NeedAllowEnd}},
 	} {
 		top, err := topology.Parse("test.yaml", []byte(c.file))
 		if err != nil {

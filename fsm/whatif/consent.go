@@ -12,6 +12,7 @@ import (
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -19,12 +20,13 @@ import (
 // the field of the request that gives it.
 const (
 	NeedAllowStop       = consent.AllowStop
+	NeedAllowEnd        = consent.AllowEnd
 	NeedAllowShortage   = consent.AllowShortage
 	NeedAllowBelowFloor = consent.AllowBelowFloor
 )
 
-// MostStops is the percentage of assignments that a topology may stop without
-// allow_stop.
+// MostStops is the percentage of the serving nodes that a topology may leave unused
+// without allow_stop.
 const MostStops = 20
 
 // needs returns the consents that applying a plan needs. The topology in force
@@ -37,6 +39,9 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	// topology names. An operator may apply the topology before the first node registers.
 	if len(c.Nodes) > 0 && c.lacksNodes(effective, target) {
 		needs = append(needs, NeedAllowShortage)
+	}
+	if len(plan.GetEnds()) > 0 {
+		needs = append(needs, NeedAllowEnd)
 	}
 	if c.StopsMuch(effective, target) || c.abandonsWithoutConsent(effective, target) {
 		needs = append(needs, NeedAllowStop)
@@ -84,38 +89,44 @@ func (c *Cluster) Removes(effective *v1.Topology) []string {
 	return slices.DeleteFunc(topology.Placed(c.Topology), func(service string) bool { return slices.Contains(after, service) })
 }
 
-// StopsMuch reports whether a topology stops so much that the operator must
-// confirm it: a whole service, or more than MostStops percent of the assignments
-// that serve.
-func (c *Cluster) StopsMuch(effective *v1.Topology, target *placement.Target) bool {
-	if len(c.Removes(effective)) > 0 {
-		return true
+// ends lists the services that a topology no longer places, and the zone if it no longer has that.
+func (c *Cluster) ends(effective *v1.Topology) []string {
+	ends, zone := c.Removes(effective), c.Topology.GetDns().GetZone()
+	if zone != "" && naming.Absolute(zone) != naming.Absolute(effective.GetDns().GetZone()) {
+		ends = append(ends, zone)
 	}
+	return ends
+}
+
+// StopsMuch reports whether a topology uses over MostStops percent fewer nodes than serve now. The other
+// nodes may not carry the load, so the operator must confirm it.
+func (c *Cluster) StopsMuch(effective *v1.Topology, target *placement.Target) bool {
 	stopped, serving := c.Stopped(effective, target)
 	return stopped*100 > serving*MostStops
 }
 
-// Stopped counts the assignments that serve, and how many of them a topology
-// stops. It ignores stand-ins, because they are temporary. It also ignores nodes
-// that only observe, because Roster stops nothing there.
+// Stopped counts the nodes that serve, and how many fewer do under a topology. It ignores stand-ins, because they
+// are temporary, and the services that end, because they have their own consent. It also ignores nodes that only
+// observe, because Roster stops nothing there.
 func (c *Cluster) Stopped(effective *v1.Topology, target *placement.Target) (stopped, serving int) {
-	slots, standIns := target.Wanted(effective), target.StandInServices()
+	slots, standIns, placed := target.Wanted(effective), target.StandInServices(), topology.Placed(effective)
+	serves := func(a *v1.Assignment) bool {
+		return a.GetWanted() == v1.Wanted_WANTED_SERVING && !a.GetStandIn() && slices.Contains(placed, a.GetService())
+	}
+	afterwards := 0
 	for _, n := range c.Nodes {
 		if node.Observes(n) {
 			continue
 		}
-		for _, a := range n.GetAssignments() {
-			if a.GetWanted() == v1.Wanted_WANTED_SERVING && !a.GetStandIn() {
-				serving++
-			}
+		servesNow := slices.ContainsFunc(n.GetAssignments(), serves)
+		if servesNow {
+			serving++
 		}
-		for _, a := range stops(n, slots[n.GetId()], standIns[n.GetId()]) {
-			if !a.GetStandIn() {
-				stopped++
-			}
+		if len(slots[n.GetId()]) > 0 || servesNow && len(standIns[n.GetId()]) > 0 {
+			afterwards++
 		}
 	}
-	return stopped, serving
+	return max(serving-afterwards, 0), serving
 }
 
 // StoppedBy lists the services that Roster would stop on a node if its agent

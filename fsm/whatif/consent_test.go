@@ -1,6 +1,7 @@
 package whatif_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -53,7 +54,28 @@ func TestAPlanSaysHowLongARemovedServiceDrains(t *testing.T) {
 	if drains != 3 {
 		t.Errorf("%d drains", drains)
 	}
-	if !slices.Equal(plan.GetNeeds(), []string{whatif.NeedAllowStop}) {
+	if !slices.Equal(plan.GetNeeds(), []string{whatif.NeedAllowEnd}) {
 		t.Errorf("it needs %v", plan.GetNeeds())
+	}
+}
+
+func TestOnlyADangerousChangeNeedsConsent(t *testing.T) {
+	const zone = ", dns: {zone: z.test, services: [imap]}"
+	const before = "{name: a, pools: [{name: all, services: [imap, jmap], all: true}]" + zone + "}"
+	for after, want := range map[string]struct{ needs, ends []string }{
+		"{name: a, pools: [{name: i, services: [imap], count: 3}, {name: j, services: [jmap], count: 2}]" + zone + "}": {},
+		"{name: a, pools: [{name: all, services: [imap, jmap], count: 4}]" + zone + "}":                                {},
+		"{name: a, pools: [{name: all, services: [imap, jmap], count: 3}]" + zone + "}":                                {needs: []string{whatif.NeedAllowStop}},
+		"{name: a, pools: [{name: all, services: [imap, jmap], all: true}]}":                                           {[]string{whatif.NeedAllowEnd}, []string{"z.test"}},
+		"{name: a, pools: [{name: all, services: [imap], all: true}], dns: {zone: other.test}}":                        {[]string{whatif.NeedAllowEnd}, []string{"jmap", "z.test"}},
+	} {
+		c := settledOn(t, 5, before)
+		for i, n := range c.Nodes {
+			n.Claims.Services[0].Endpoints = []*v1.Endpoint{{Host: fmt.Sprint("10.0.0.", i+1), Port: 143}}
+		}
+		plan, err := c.Plan(parsed(t, after))
+		if err != nil || !slices.Equal(plan.GetNeeds(), want.needs) || !slices.Equal(plan.GetEnds(), want.ends) {
+			t.Errorf("%s needs %v, and ends %v: %v", after, plan.GetNeeds(), plan.GetEnds(), err)
+		}
 	}
 }

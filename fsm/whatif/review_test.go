@@ -26,7 +26,7 @@ func TestAReviewAgreesWithTheWholePlan(t *testing.T) {
 		for _, one := range slices.Concat(plan.GetBelowFloor(), review.GetBelowFloor()) {
 			one.Reason = nil // it quotes the reason of a slot, which a plan computes again
 		}
-		want := &v1.Plan{Needs: plan.GetNeeds(), Notices: plan.GetNotices(), BelowFloor: plan.GetBelowFloor(), Unkept: plan.GetUnkept()}
+		want := &v1.Plan{Needs: plan.GetNeeds(), Ends: plan.GetEnds(), Notices: plan.GetNotices(), BelowFloor: plan.GetBelowFloor(), Unkept: plan.GetUnkept()}
 		if err != nil || !proto.Equal(review, want) {
 			t.Fatalf("the review is %v, %v; the plan has %v", review, err, want)
 		}

@@ -85,7 +85,8 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 func (c *Cluster) abandonsWithoutConsent(effective *v1.Topology, target *placement.Target) bool {
 	floors := floor.Advance(nil, effective, nil, nil)
 	return slices.ContainsFunc(c.abandoned(effective, target), func(m health.Group) bool {
-		return !health.OnlyNodeMayLeave(m, floors[m.Service], c.Nodes, node.HasDrain)
+		ends := slices.Contains(c.Removes(effective), m.Service) // that has its own consent
+		return !ends && !health.OnlyNodeMayLeave(m, floors[m.Service], c.Nodes, node.HasDrain)
 	})
 }
 

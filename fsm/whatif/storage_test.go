@@ -108,7 +108,7 @@ func TestAPlanNamesMailboxesThatExistOnSomeNodesOnlyAndLeavesThemThere(t *testin
 		result := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
 			return !strings.HasPrefix(key, reasons.DataOnNodes) && !strings.HasPrefix(key, reasons.StoreNotServed)
 		})
-		if got := strings.Join(result, "; "); got != row.result || row.ends != slices.Contains(plan.GetNeeds(), NeedAllowStop) {
+		if got := strings.Join(result, "; "); got != row.result || row.ends != (slices.Contains(plan.GetNeeds(), NeedAllowStop) || slices.Contains(plan.GetEnds(), "imap")) {
 			t.Errorf("%s: %q, needs %v, want %q", name, got, plan.GetNeeds(), row.result)
 		}
 		for _, w := range plan.GetWaves() {

@@ -74,7 +74,7 @@ func (s *senders) topology(name string, nodes ...string) {
 	if len(nodes) > 0 {
 		text += "  - {name: senders, services: [smtp-outbound], count: 1, nodes: [" + strings.Join(nodes, ", ") + "]}\nservices:\n  - {name: smtp-outbound, drain_timeout: 3s}\n"
 	}
-	s.CLI("topology", "apply", "-f", s.File(name+".yaml", text), "--yes", "--allow-stop").OK(s.t)
+	s.ApplyAccepting(s.File(name+".yaml", text)).OK(s.t)
 }
 
 // serves waits until a node accepts outbound mail.

@@ -283,7 +283,7 @@ func (m *mailhosts) leaderKilled(watcher *cluster.Watcher) {
 	})
 	second := m.File("second.yaml", secondTopology)
 	watcher.Applied("second topology, leader killed")
-	m.CLI("topology", "apply", "-f", second, "--yes", "--allow-stop").OK(t)
+	m.ApplyAccepting(second).OK(t)
 	before := w.newest()
 	leader.Kill()
 	cluster.Until(t, time.Minute, "writes go on without the leader", func() error {

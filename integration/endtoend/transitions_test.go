@@ -111,7 +111,7 @@ func withoutDrainDelay(text string) string {
 func apply(t *testing.T, c *cluster.Cluster, file string) {
 	t.Helper()
 	cluster.Until(t, time.Minute, "apply "+file, func() error {
-		result := c.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop")
+		result := c.ApplyAccepting(file)
 		if result.Code == 0 {
 			return nil
 		}

@@ -18,7 +18,7 @@ func TestAnAgentIsKilledWhileItExchangesProcesses(t *testing.T) {
 		for _, services := range [][]string{{"imap"}, {"imap", "smtp-inbound"}} {
 			before := s.servers()
 			s.Watcher.Floors(map[string]int{"imap": 2})
-			s.CLI("topology", "apply", "-f", s.topology("changed", services...), "--yes", "--allow-stop").OK(s.t)
+			s.ApplyAccepting(s.topology("changed", services...)).OK(s.t)
 			var node string
 			cluster.Until(s.t, site.Bound, "a second process begins", func() error {
 				for id, now := range s.servers() {

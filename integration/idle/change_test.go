@@ -133,7 +133,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	uploaded := make(chan error, 1)
 	go func() { uploaded <- upload(uploader, message, uploadSeconds) }()
 	began := time.Now()
-	c.CLI("topology", "apply", "-f", next, "--yes", "--allow-stop").OK(t)
+	c.ApplyAccepting(next).OK(t)
 	c.Settled(15*time.Minute, "service-specific")
 	took := time.Since(began)
 	if err := <-uploaded; err != nil {

@@ -47,7 +47,7 @@ func TestEveryDriverEndsQuietSessionsAndLetsAnUploadFinish(t *testing.T) {
 	}
 	c.Populate(nodes...)
 	apply := func(name, size string) {
-		c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File(name+".yaml", "name: "+name+`
+		c.ApplyAccepting(c.File(name+".yaml", "name: "+name+`
 policy: {drain_delay: 0s, max_moving: 100%}
 services: [{name: imap, drain_idle: 3s, drain_timeout: 1h}]
 pools: [{name: imap, services: [imap], `+size+"}]\n")).OK(t)

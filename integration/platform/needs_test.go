@@ -21,7 +21,7 @@ func TestAnMXWhoseDovecotLostItsStoreGetsNoClients(t *testing.T) {
 		return
 	}
 	file := p.File("mx.yaml", "name: mx\npolicy: {drain_delay: 2s, max_moving: 100%}\npools: [{name: mail, all: true, services: [smtp-inbound, smtp-outbound]}]\n")
-	p.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
+	p.ApplyAccepting(file).OK(t)
 	p.Settled(platform.Bound, "mx")
 	healthy, sick := p.Hosts[0], p.Hosts[1]
 	takesMail(t, sick, true)

@@ -82,7 +82,7 @@ func bootMovers(t *testing.T, network *netns.Network, root string) *movers {
 		return errors.Join(m.JSON(new(any), "node", "get", "mail-1"), m.JSON(new(any), "node", "get", "mail-2"))
 	})
 	topology := "name: mail\npolicy: {drain_delay: 0s}\npools:\n  - {name: mx, services: [smtp-inbound, smtp-outbound], all: true}\n"
-	m.CLI("topology", "apply", "-f", m.File("mail.yaml", topology), "--yes", "--allow-stop").OK(t)
+	m.ApplyAccepting(m.File("mail.yaml", topology)).OK(t)
 	m.bothServe()
 	return m
 }

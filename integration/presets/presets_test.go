@@ -196,7 +196,7 @@ func apply(t *testing.T, c *cluster.Cluster, services ...string) { applyWith(t, 
 // applyWith is like apply, for a topology with further keys.
 func applyWith(t *testing.T, c *cluster.Cluster, keys string, services ...string) {
 	file := c.File("mail.yaml", fmt.Sprintf("name: mail\npools:\n  - {name: all, services: [%s], count: 1}\n%s", strings.Join(services, ", "), keys))
-	c.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
+	c.ApplyAccepting(file).OK(t)
 	c.Until(bound, "it serves "+strings.Join(services, " "), ready(services...))
 }
 

@@ -102,7 +102,7 @@ func superviseForeign(t *testing.T, drivers []string, tested ...int) *mailSite {
 		return nil
 	}
 	processes := s.processes()
-	s.CLI("topology", "apply", "--yes", "--allow-stop", "-f", s.File("less.yaml", `name: less
+	s.ApplyAccepting(s.File("less.yaml", `name: less
 pools: [{name: mail, services: [imap, jmap, smtp], all: true}]
 policy: {drain_delay: 1s, max_moving: 100%}
 `)).OK(t)

@@ -177,7 +177,7 @@ func (s *mailSite) begin(model string) {
 		s.adjust(preset)
 	}
 	file := s.File(model+".yaml", string(topology.Format(preset)))
-	s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(s.t)
+	s.ApplyAccepting(file).OK(s.t)
 }
 
 // settle waits until the cluster has settled on a model, and HAProxy has noticed it.

@@ -84,7 +84,7 @@ func (s *pushSite) listPush() {
 func (s *pushSite) apply(name, pools string) *cluster.Status {
 	s.t.Helper()
 	text := "name: " + name + "\npolicy: {drain_delay: 2s, max_moving: 50%}\npools:\n  - {name: mail, services: [imap, jmap, webdav, smtp], all: true}\n" + pools
-	s.CLI("topology", "apply", "-f", s.File(name+".yaml", text), "--yes", "--allow-stop").OK(s.t)
+	s.ApplyAccepting(s.File(name+".yaml", text)).OK(s.t)
 	return s.settle(name)
 }
 

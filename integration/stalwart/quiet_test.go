@@ -44,7 +44,7 @@ func quietSessions(t *testing.T, mode v1.ChangeMode) {
 		go func() { ended <- c.EndsWithGoodbye() }()
 	}
 	began := time.Now()
-	s.CLI("topology", "apply", "--yes", "--allow-stop", "-f", s.File("smaller.yaml", `name: smaller
+	s.ApplyAccepting(s.File("smaller.yaml", `name: smaller
 policy: {drain_delay: 1s, max_moving: 100%}
 services: [{name: imap, drain_idle: 2s, drain_timeout: 1h}]
 pools:

@@ -49,7 +49,7 @@ func TestVerifyPassesUnderEachModelAndWithinTheDefaultLimits(t *testing.T) {
 	var status *cluster.Status
 	for _, model := range models {
 		if model == "geographic" {
-			s.CLI("topology", "apply", "-f", s.File("regions.yaml", twoRegions), "--yes", "--allow-stop").OK(t)
+			s.ApplyAccepting(s.File("regions.yaml", twoRegions)).OK(t)
 		} else {
 			s.begin(model)
 		}

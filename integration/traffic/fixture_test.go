@@ -125,7 +125,7 @@ func (s *fixture) add(region string, changes ...func(imap, smtp *filev1.DaemonCo
 func (s *fixture) apply(name, pools string) *cluster.Status {
 	s.t.Helper()
 	file := s.File(name+".yaml", "name: "+name+"\npolicy: {drain_delay: 2s, max_moving: 100%}\npools: ["+pools+"]\n")
-	s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(s.t)
+	s.ApplyAccepting(file).OK(s.t)
 	return s.Settled(bound, name)
 }
 

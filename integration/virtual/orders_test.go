@@ -3,6 +3,7 @@ package virtual
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/client"
+	"roster/fsm/schema"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/proto/pause"
@@ -71,9 +73,19 @@ func approveAll[Request, Response any](w *world, m method[Request, Response], re
 	return done
 }
 
+// mayEnd returns all that a topology may end. Members take that consent only when the schema has risen.
+func (w *world) mayEnd() (names []string) {
+	w.locked(func() {
+		if w.state().Cluster().GetSchema() >= schema.Sixth {
+			names = append(slices.Clone(w.story.Cluster.Services), story.Zone)
+		}
+	})
+	return names
+}
+
 func (w *world) apply(name string) bool {
 	return approveAll(w, v1.NewTopologyServiceClient(w.api).ApplyTopology, &v1.ApplyTopologyRequest{
-		RequestId: w.api.RequestID(), Source: w.story.Topology(name), FileName: name, AllowStop: true, AllowShortage: true,
+		RequestId: w.api.RequestID(), Source: w.story.Topology(name), FileName: name, AllowStop: true, AllowShortage: true, AllowEnd: w.mayEnd(),
 	})
 }
 
@@ -94,7 +106,7 @@ func (w *world) rollback(s story.Step) {
 	var revision uint64
 	w.locked(func() { revision = max(2, w.state().Topology().GetRevision()) - 1 })
 	if approveAll(w, v1.NewTopologyServiceClient(w.api).RollbackTopology, &v1.RollbackTopologyRequest{
-		RequestId: w.api.RequestID(), Revision: revision, AllowStop: true, AllowShortage: true,
+		RequestId: w.api.RequestID(), Revision: revision, AllowStop: true, AllowShortage: true, AllowEnd: w.mayEnd(),
 	}) {
 		w.rollsOut(s)
 	}

@@ -80,7 +80,7 @@ func TestThePageSaysWhyAModelDoesNotFitAndShowsNamesAsText(t *testing.T) {
 	b.shows("#chosen", "too few nodes")
 	b.untilValue("String(document.querySelector('#commands'))", "null")
 	b.click(".models tr[data-key=paired] button")
-	b.shows("#commands", "apply -f paired.yaml --allow-stop")
+	b.shows("#commands", "apply -f paired.yaml")
 	b.shows("#chosen .pairs", "until failover")
 	b.looksSound("models-small")
 

@@ -200,7 +200,7 @@ func TestRolloutsAndMaintenanceShowWavesAndProgress(t *testing.T) {
 
 	// The canary's bake time outlasts the test, so only some moves are made.
 	c.CLI("freeze", "--for", "1h", "--reason", "two orders become one").OK(t)
-	c.CLI("topology", "apply", "--yes", "--allow-stop", "-f", c.File("t.yaml", "name: t\npolicy: {drain_delay: 0s, rollout: {canary: 1, bake: 1h}}\npools: [{name: mail, services: [imap], all: true}]")).OK(t)
+	c.ApplyAccepting(c.File("t.yaml", "name: t\npolicy: {drain_delay: 0s, rollout: {canary: 1, bake: 1h}}\npools: [{name: mail, services: [imap], all: true}]")).OK(t)
 	c.CLI("node", "undrain", "node-2").OK(t)
 	c.CLI("unfreeze", "--all").OK(t)
 	b.resize(1200)

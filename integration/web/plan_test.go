@@ -26,7 +26,7 @@ func TestTheEditorSaysThatANewerRevisionIsInForce(t *testing.T) {
 	if err := os.WriteFile(file, []byte("name: newer\npools: [{name: all, services: [imap], count: 2}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop").OK(t)
+	c.ApplyAccepting(file).OK(t)
 	b.shows("[role=alert]", "Revision 2 came into force")
 	b.untilValue("document.getElementById('source').value", "# mine")
 	b.run("document.querySelector('[role=alert] button').click()")

@@ -15,6 +15,7 @@ import (
 // These are the consents that a plan may need. Each is named like the field of the request that gives it.
 const (
 	AllowStop       = "allow_stop"
+	AllowEnd        = "allow_end"
 	AllowShortage   = "allow_shortage"
 	AllowBelowFloor = "allow_below_floor"
 )
@@ -24,6 +25,7 @@ const (
 	Impossible           = "IMPOSSIBLE"
 	Shortage             = "SHORTAGE"
 	NeedsAllowStop       = "NEEDS_ALLOW_STOP"
+	NeedsAllowEnd        = "NEEDS_ALLOW_END"
 	Survives             = "SURVIVES"
 	NeedsAllowBelowFloor = reasons.NeedsAllowBelowFloor
 )
@@ -31,6 +33,8 @@ const (
 // Given has the consequences that the operator accepts.
 type Given struct {
 	Stop, Shortage, BelowFloor bool
+	// End has the names of the services and of the zone that may end.
+	End []string
 }
 
 // Refusal returns why the topology of a plan may not be applied, or nil. The reason has no text.
@@ -45,6 +49,8 @@ func (g Given) Refusal(plan *v1.Plan) *v1.Reason {
 		return &v1.Reason{Code: Impossible}
 	case slices.Contains(missing, AllowShortage):
 		return needs(Shortage)
+	case slices.Contains(missing, AllowEnd):
+		return needs(NeedsAllowEnd)
 	case slices.Contains(missing, AllowStop):
 		return needs(NeedsAllowStop)
 	case len(plan.GetUnkept()) > 0:
@@ -57,7 +63,8 @@ func (g Given) Refusal(plan *v1.Plan) *v1.Reason {
 
 // Missing returns the consents that a plan needs and that are not given.
 func (g Given) Missing(plan *v1.Plan) []string {
-	given := map[string]bool{AllowStop: g.Stop, AllowShortage: g.Shortage, AllowBelowFloor: g.BelowFloor}
+	unnamed := func(name string) bool { return !slices.Contains(g.End, name) }
+	given := map[string]bool{AllowStop: g.Stop, AllowEnd: !slices.ContainsFunc(plan.GetEnds(), unnamed), AllowShortage: g.Shortage, AllowBelowFloor: g.BelowFloor}
 	return slice.Filter(plan.GetNeeds(), func(need string) bool { return !given[need] })
 }
 

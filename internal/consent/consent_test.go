@@ -29,3 +29,15 @@ func TestAPlanIsRefusedUntilEachOfItsNeedsIsGiven(t *testing.T) {
 		}
 	}
 }
+
+func TestEachServiceThatEndsMustBeNamed(t *testing.T) {
+	plan := &v1.Plan{Needs: []string{AllowEnd}, Ends: []string{"pop3", "z.test"}}
+	for _, given := range []Given{{}, {Stop: true}, {End: []string{"pop3"}}, {End: []string{"imap", "z.test"}}} {
+		if why := given.Refusal(plan); why.GetCode() != NeedsAllowEnd {
+			t.Errorf("with %v, the refusal is %v", given, why)
+		}
+	}
+	if why := (Given{End: []string{"z.test", "pop3"}}).Refusal(plan); why != nil {
+		t.Errorf("both are named, and the refusal is %v", why)
+	}
+}

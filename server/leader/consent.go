@@ -16,6 +16,8 @@ import (
 	"roster/internal/consent"
 	"roster/internal/explain"
 	"roster/internal/health"
+	"roster/internal/node"
+	"roster/proto/english"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -51,11 +53,11 @@ func (p *Planner) Check(state *fsm.State, env *storev1.Envelope, now time.Time) 
 	case *storev1.Command_ApplyTopology:
 		return basis, p.checkTopology(state, c.ApplyTopology, now)
 	case *storev1.Command_ActivateNode:
-		basis.Generation = state.Node(c.ActivateNode.GetId()).GetGeneration()
+		basis.Generation = node.SetGeneration(state.Node(c.ActivateNode.GetId()))
 		return basis, checkActivation(state, c.ActivateNode, now)
 	case *storev1.Command_DrainNode:
 		n := state.Node(c.DrainNode.GetId())
-		basis.Generation = n.GetGeneration()
+		basis.Generation = node.SetGeneration(n)
 		return basis, checkDrain(n, c.DrainNode)
 	}
 	return basis, nil
@@ -76,7 +78,7 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 		return nil // the state machine will refuse the command or change nothing
 	}
 	cluster := planner.Cluster(state, state.Effective(), now)
-	effective := topology.Effective(wanted)
+	effective := cluster.Effective(wanted)
 	if proto.Equal(effective, cluster.Topology) {
 		effective = cluster.Topology
 	}
@@ -88,7 +90,7 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 	if err != nil {
 		return Fault(err)
 	}
-	given := consent.Given{Stop: c.GetAllowStop(), Shortage: c.GetAllowShortage(), BelowFloor: c.GetAllowBelowFloor()}
+	given := consent.Given{Stop: c.GetAllowStop(), End: c.GetAllowEnd(), Shortage: c.GetAllowShortage(), BelowFloor: c.GetAllowBelowFloor()}
 	why := given.Refusal(plan)
 	switch why.GetCode() {
 	case consent.Impossible:
@@ -100,6 +102,8 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 		topology.Lines(c.GetFileName(), source).Mark(plan.GetConflicts())
 		return refuseFor(why, "%s: %s; %s; to accept the shortage, use --allow-shortage", explain.ShortageCause(plan),
 			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(plan, cluster.Blockers(effective)))
+	case consent.NeedsAllowEnd:
+		return refuseFor(why, "this topology ends %s; fix: keep that in the file, or use --allow-end %s", english.And(plan.GetEnds()), strings.Join(plan.GetEnds(), ","))
 	case consent.NeedsAllowStop:
 		return refuseFor(why, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, effective, placed.target))
 	case consent.Survives:

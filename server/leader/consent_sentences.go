@@ -69,14 +69,11 @@ func belowFloorSentence(plan *v1.Plan) string {
 
 // stopSentence says which services a topology would stop. The operator must allow that.
 func stopSentence(c *whatif.Cluster, effective *v1.Topology, target *placement.Target) string {
-	if removed := c.Removes(effective); len(removed) > 0 {
-		return "removes service " + strings.Join(removed, ", ")
-	}
 	if left := c.AbandonedMailboxes(effective, target); len(left) > 0 {
 		return "stops services whose mailboxes no other node serves: " + joinFirst(reasons.Texts(left))
 	}
 	stopped, serving := c.Stopped(effective, target)
-	return fmt.Sprintf("stops %d of %d assignments, more than %d %%", stopped, serving, whatif.MostStops)
+	return fmt.Sprintf("leaves %d of the %d serving nodes unused, more than %d %%", stopped, serving, whatif.MostStops)
 }
 
 // shortageFix returns advice for resolving a shortage. drained are the drained nodes that

@@ -70,10 +70,12 @@ var five = []string{"n-1", "n-2", "n-3", "n-4", "n-5"}
 func TestStoppingMuchNeedsConsent(t *testing.T) {
 	log := cluster(t, five...)
 	const onlyIMAP = "name: one\npools:\n  - {name: all, services: [imap], all: true}\n"
-	if reason, sentence := check(t, log, applying(t, onlyIMAP)); reason != rpcerror.NeedsAllowStop || !strings.Contains(sentence, "jmap") {
+	if reason, sentence := check(t, log, applying(t, onlyIMAP, "--allow-stop")); reason != rpcerror.NeedsAllowEnd || !strings.Contains(sentence, "jmap") {
 		t.Errorf("a service is removed: %s %s", reason, sentence)
 	}
-	if reason, _ := check(t, log, applying(t, onlyIMAP, "--allow-stop")); reason != "" {
+	named := applying(t, onlyIMAP)
+	named.GetApplyTopology().AllowEnd = []string{"jmap"}
+	if reason, _ := check(t, log, named); reason != "" {
 		t.Errorf("it was accepted: %s", reason)
 	}
 	for count, want := range map[string]rpcerror.Reason{"3": rpcerror.NeedsAllowStop, "4": ""} { // a fifth is not more than 20 %

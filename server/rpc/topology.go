@@ -49,7 +49,21 @@ func (t *Topology) PlanTopology(ctx context.Context, r *v1.PlanTopologyRequest) 
 	topology.Lines(r.GetFileName(), wanted.GetSource()).Mark(plan.GetConflicts())
 	response := &v1.PlanTopologyResponse{Plan: plan, UpgradeNeeded: upgradeNeeded(state, wanted.GetTopology())}
 	response.Changes, response.TextChanged = topology.DiffRevisions(state.Topology(), wanted)
+	if len(r.GetSource()) > 0 || r.GetRevision() != 0 {
+		response.Changes = append(response.Changes, newDefaults(state, wanted.GetTopology())...)
+	}
 	return response, nil
+}
+
+// newDefaults returns the defaults that a topology gets, and that were others when the one in force was applied.
+func newDefaults(state *fsm.State, wanted *v1.Topology) []*v1.TopologyChange {
+	if state.Topology() == nil {
+		return nil
+	}
+	under := func(schema uint32) *v1.Topology {
+		return topology.EffectiveOf(&v1.TopologyRevision{Topology: wanted, Schema: schema})
+	}
+	return topology.Diff(under(state.Topology().GetSchema()), under(state.Cluster().GetSchema()))
 }
 
 // upgradeNeeded returns why members or agents are too old for a topology, or nil.
@@ -105,7 +119,7 @@ func (t *Topology) ApplyTopology(ctx context.Context, r *v1.ApplyTopologyRequest
 	}
 	command := &storev1.ApplyTopology{
 		Topology: parsed, Source: topology.Text(r.GetSource()), ExpectedRevision: r.ExpectedRevision, Basis: basis, FileName: r.GetFileName(),
-		AllowStop: r.GetAllowStop(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
+		AllowStop: r.GetAllowStop(), AllowEnd: r.GetAllowEnd(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
 	}
 	result, err := t.Leader.write(ctx, r.GetRequestId(), command)
 	return &v1.ApplyTopologyResponse{Revision: result.GetRevision(), Index: result.GetIndex(), Changed: result.GetChanged()}, err
@@ -135,7 +149,7 @@ func (t *Topology) RollbackTopology(ctx context.Context, r *v1.RollbackTopologyR
 	}
 	command := &storev1.ApplyTopology{
 		RollbackTo: r.GetRevision(), ExpectedRevision: r.ExpectedRevision,
-		AllowStop: r.GetAllowStop(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
+		AllowStop: r.GetAllowStop(), AllowEnd: r.GetAllowEnd(), AllowShortage: r.GetAllowShortage(), AllowBelowFloor: r.GetAllowBelowFloor(),
 	}
 	// A missing revision is not an error here. The request may be a retry of a rollback
 	// that succeeded before the revision was deleted, so the state machine decides.
@@ -161,7 +175,7 @@ func (t *Topology) GetTopology(ctx context.Context, r *v1.GetTopologyRequest) (*
 	if revision == nil {
 		return nil, rpcerror.New(codes.NotFound, rpcerror.NoTopology, "no topology was applied yet: `roster topology apply -f FILE`")
 	}
-	effective := topology.Effective(revision.GetTopology())
+	effective := topology.EffectiveOf(revision)
 	return &v1.GetTopologyResponse{Revision: revision, Effective: effective, EffectiveSource: topology.Format(effective)}, nil
 }
 

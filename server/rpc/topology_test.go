@@ -88,9 +88,9 @@ func TestAPlanSaysWhatItsApplyNeeds(t *testing.T) {
 	}{
 		{both, nil},
 		{both + "# a comment\n", nil},
-		{"name: two\npools:\n  - {name: imap, services: [imap], count: 3}\n", []string{"allow_stop"}},
+		{"name: two\npools:\n  - {name: imap, services: [imap], count: 3}\n", []string{"allow_end"}},
 		{"name: four\npools:\n  - {name: imap, services: [imap], count: 3}\n  - {name: jmap, services: [jmap], count: 1}\n", []string{"allow_shortage"}},
-		{"name: both\npools:\n  - {name: imap, services: [imap], count: 4}\n", []string{"allow_shortage", "allow_stop"}},
+		{"name: both\npools:\n  - {name: imap, services: [imap], count: 4}\n", []string{"allow_shortage", "allow_end"}},
 	} {
 		answer, err := service.PlanTopology(t.Context(), &v1.PlanTopologyRequest{Stale: true, Source: []byte(c.file)})
 		if err != nil || !slices.Equal(answer.GetPlan().GetNeeds(), c.needs) {

@@ -29,12 +29,8 @@ func Models(look Look, r *v1.CompareModelsResponse, choice Choice) string {
 	if len(planned) > 0 {
 		out.WriteString("\n" + look.Paint.Bold("Single losses that interrupt a service") + "\n")
 		out.WriteString(modelLosses(look, planned).String())
-		if slices.ContainsFunc(planned, dependsOnAPlace) {
-			look.sentences(&out, "", []string{"no preset has `spread`, which puts a pool's nodes into different zones or regions"})
-		}
 		out.WriteString("\n" + look.Paint.Bold("Moves to get there") + "\n")
 		out.WriteString(modelMoves(look, planned).String())
-		look.sentences(&out, "", endedByPresets(planned))
 		busiestNodes(&out, look, planned, r.GetLoad(), choice.LoadFromFile)
 	}
 	chosen := slice.Find(r.GetModels(), (*v1.ModelComparison).GetModel, choice.Model)
@@ -93,12 +89,6 @@ func modelNotes(r *v1.CompareModelsResponse) (notes []string) {
 		notes = append(notes, "the current topology is mixed: it follows none of these models")
 	}
 	return notes
-}
-
-// dependsOnAPlace reports whether the loss of a zone or region interrupts a service of a model.
-func dependsOnAPlace(m *v1.ModelComparison) bool {
-	zones, regions := lossesOfKind(m, v1.LossKind_LOSS_KIND_ZONE), lossesOfKind(m, v1.LossKind_LOSS_KIND_REGION)
-	return zones.GetInterrupting()+regions.GetInterrupting() > 0
 }
 
 // modelLosses returns a table that counts and names the losses that interrupt a service.
@@ -195,19 +185,13 @@ func modelMoves(look Look, models []*v1.ModelComparison) *table.Table {
 			takes = reasons.Duration(d.AsDuration())
 		}
 		if len(moves.GetNeeds()) > 0 {
-			needs = strings.Join(slice.Map(moves.GetNeeds(), NeedFlag), " ")
+			needs = strings.Join(needFlags(moves), " ")
 		}
 		t.Row(m.GetModel(), moves.GetSummary().GetStarts(), moves.GetSummary().GetStops(), moves.GetWaves(), takes, needs)
 	}
 	return t
 }
 
-// endedByPresets warns of the services that run now, and that the presets lack. All presets have the same services.
-func endedByPresets(models []*v1.ModelComparison) []string {
-	ended := models[0].GetMoves().GetEndedServices()
-	if len(ended) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("the presets lack %s, which would end; fix: add %s to a pool of the file",
-		english.And(ended), english.Form(len(ended), "it", "them"))}
+func needFlags(moves *v1.ModelMoves) []string {
+	return slice.Map(moves.GetNeeds(), func(need string) string { return NeedFlag(moves.GetEndedServices(), need) })
 }

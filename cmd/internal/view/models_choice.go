@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -42,7 +41,7 @@ func (c Choice) writeCommands(out *strings.Builder, look Look, r *v1.CompareMode
 		file := c.Model + ".yaml"
 		say("Next, write its topology. Copy your own keys into the file, such as policy and dns. Then apply it:")
 		command([]string{"preset", c.Model}, c.PresetFlags, c.ClusterFlags, []string{">", file})
-		command([]string{"apply", "-f", file}, slice.Map(chosen.GetMoves().GetNeeds(), NeedFlag), c.ClusterFlags)
+		command([]string{"apply", "-f", file}, needFlags(chosen.GetMoves()), c.ClusterFlags)
 	default:
 		say("Next, write its topology:")
 		command([]string{"preset", c.Model}, c.PresetFlags, []string{">", c.Model + ".yaml"})

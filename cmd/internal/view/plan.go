@@ -47,7 +47,7 @@ func Plan(look Look, response *v1.PlanTopologyResponse, wide bool) string {
 	}
 	out.WriteString(planSummary(look, response) + "\n")
 	for _, need := range plan.GetNeeds() {
-		out.WriteString(look.Paint.Warn("Apply needs "+NeedFlag(need)) + ": " + NeedWhy(plan, need) + ".\n")
+		out.WriteString(look.Paint.Warn("Apply needs "+NeedFlag(plan.GetEnds(), need)) + ": " + NeedWhy(plan, need) + ".\n")
 	}
 	if slices.Contains(plan.GetNeeds(), whatif.NeedAllowShortage) {
 		out.WriteString(look.Paint.Note("Next: ") + explain.ShortageFix(plan) + ".\n")
@@ -192,7 +192,7 @@ func belowFloors(out *strings.Builder, look Look, all []*v1.BelowFloor) {
 		}
 		look.sentences(out, "  ", []string{text})
 	}
-	out.WriteString("  Add a node that can run it meanwhile, or lower the floor for the change, or accept it with " + NeedFlag(whatif.NeedAllowBelowFloor) + ".\n\n")
+	out.WriteString("  Add a node that can run it meanwhile, or lower the floor for the change, or accept it with " + NeedFlag(nil, whatif.NeedAllowBelowFloor) + ".\n\n")
 }
 
 // shortages writes what the current nodes cannot fill, and what the plan waits for.
@@ -233,17 +233,22 @@ func conflict(out *strings.Builder, look Look, why *v1.Reason, rules []*v1.Rule)
 	out.WriteByte('\n')
 }
 
-// NeedFlag returns the flag of `topology apply` that accepts a need of a plan.
-func NeedFlag(need string) string { return "--" + strings.ReplaceAll(need, "_", "-") }
+// NeedFlag returns the flag of `topology apply` that accepts a need of a plan. ends are those of the plan.
+func NeedFlag(ends []string, need string) string {
+	flag := "--" + strings.ReplaceAll(need, "_", "-")
+	if need == whatif.NeedAllowEnd {
+		flag += " " + strings.Join(ends, ",")
+	}
+	return flag
+}
 
 // NeedWhy returns why a plan has a need.
 func NeedWhy(plan *v1.Plan, need string) string {
 	switch need {
 	case whatif.NeedAllowStop:
-		if ended := endedServices(plan); len(ended) > 0 {
-			return "it ends " + english.And(ended)
-		}
-		return fmt.Sprintf("it stops %s: more than %d %% of all, or the last ones that serve certain mailboxes", english.Count(plan.GetSummary().GetStops(), "running service"), whatif.MostStops)
+		return fmt.Sprintf("it uses over %d %% fewer nodes, or stops the last node that serves certain mailboxes", whatif.MostStops)
+	case whatif.NeedAllowEnd:
+		return "it ends " + english.And(plan.GetEnds())
 	case whatif.NeedAllowShortage:
 		return explain.ShortageCause(plan)
 	case whatif.NeedAllowBelowFloor:

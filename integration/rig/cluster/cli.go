@@ -9,11 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"roster/integration/rig/await"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"roster/integration/rig/await"
 )
 
 // cliBound is the longest time for one command.
@@ -105,6 +106,18 @@ func (c *Cluster) environment() []string {
 func (c *Cluster) CLI(args ...string) Result {
 	c.t.Helper()
 	return RunWith(c.t, c.environment(), args...)
+}
+
+// ApplyAccepting applies a topology file, and accepts all that it stops or ends.
+func (c *Cluster) ApplyAccepting(file string) Result {
+	c.t.Helper()
+	args := []string{"topology", "apply", "-f", file, "--yes", "--allow-stop"}
+	var planned struct{ Plan struct{ Ends []string } }
+	// If there is no plan, the apply says why.
+	if json.Unmarshal([]byte(c.CLI("topology", "plan", "-f", file, "-o", "json").Stdout), &planned) == nil && len(planned.Plan.Ends) > 0 {
+		args = append(args, "--allow-end", strings.Join(planned.Plan.Ends, ","))
+	}
+	return c.CLI(args...)
 }
 
 // Order repeats a command until it succeeds. Members refuse some commands before the first reports

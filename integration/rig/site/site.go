@@ -93,7 +93,7 @@ func (s *Site) Verdict() {
 func (s *Site) Apply(name, file string) *cluster.Status {
 	s.t.Helper()
 	cluster.Until(s.t, Bound, "apply "+file, func() error {
-		result := s.CLI("topology", "apply", "-f", file, "--yes", "--allow-stop")
+		result := s.ApplyAccepting(file)
 		if result.Code == 0 {
 			return nil
 		}

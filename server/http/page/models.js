@@ -91,10 +91,8 @@ function load(busiest) {
 function notes({ models, current_model }) {
   const unknown = models.flatMap((row) => row.busiest).filter((busiest) => busiest.unknown_services.length > 0)
     .map(({ metric, unknown_services }) => `The ${metric} of ${unknown_services.join(", ")} are unknown.`);
-  const ended = [...new Set(models.flatMap((row) => row.moves?.ended_services ?? []))];
   return h("ul", { class: "sentences" },
     models.filter((row) => !row.fits).map((row) => h("li", { class: "warn" }, `${row.model} does not fit: ${row.obstacles[0].text}`)),
-    ended.length > 0 && h("li", { class: "warn" }, `The presets lack ${ended.join(", ")}, which would end.`),
     current_model === "mixed" && h("li", { class: "dim" }, "The current topology is mixed: it follows none of these models."),
     [...new Set(unknown)].map((text) => h("li", { class: "dim" }, text)));
 }

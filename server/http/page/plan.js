@@ -101,11 +101,12 @@ async function ask(draw) {
   draw();
 }
 
-const needs = {
+const needs = (plan) => ({
   allow_stop: "Allow the stops in this plan.",
+  allow_end: `End ${plan.ends.join(", ")}.`,
   allow_shortage: "Apply it although the available nodes cannot fill it.",
   allow_below_floor: "Let services fall below their floor during the change.",
-};
+});
 
 // consent asks for each consequence that the cluster accepts only from an operator.
 function consent(status, draw) {
@@ -117,7 +118,7 @@ function consent(status, draw) {
     draw();
   };
   return h("div", { class: "consent" },
-    plan.needs.map((need) => h("label", null, h("input", { type: "checkbox", checked: allowed.has(need), onchange: toggle(need) }), needs[need] ?? need)),
+    plan.needs.map((need) => h("label", null, h("input", { type: "checkbox", checked: allowed.has(need), onchange: toggle(need) }), needs(plan)[need] ?? need)),
     h("button", { type: "button", class: "main", disabled: busy !== "" || plan.needs.some((need) => !allowed.has(need)), onclick: () => apply(status, draw) }, "Apply this topology"));
 }
 
@@ -128,7 +129,7 @@ async function apply(status, draw) {
     const { plan } = answer;
     await call("TopologyService/ApplyTopology", {
       request_id: requestID(status.time), source: encode(file.text), file_name: file.name, expected_revision: plan.revision, basis: plan.basis,
-      ...Object.fromEntries([...allowed].map((need) => [need, true])),
+      ...Object.fromEntries([...allowed].map((need) => [need, need === "allow_end" ? plan.ends : true])),
     });
     answer = null;
     problem = "";

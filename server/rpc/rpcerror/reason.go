@@ -34,6 +34,8 @@ const (
 	Shortage Reason = consent.Shortage
 	// NeedsAllowStop means that the change would stop services and needs --allow-stop.
 	NeedsAllowStop Reason = consent.NeedsAllowStop
+	// NeedsAllowEnd means that the change would end a service or the zone, which --allow-end must name.
+	NeedsAllowEnd Reason = consent.NeedsAllowEnd
 	// NeedsAllowBelowFloor means that some service would be below its floor during the
 	// change.
 	NeedsAllowBelowFloor Reason = consent.NeedsAllowBelowFloor
