@@ -55,7 +55,7 @@ func TestStoredMessagesChangeOnlyWithASchema(t *testing.T) {
 // notRules are the constants in the packages of Apply that do not affect what it stores or
 // accepts.
 var notRules = []string{
-	"fsm.Schema", "fsm.chunkSize", "fsm/topology.maxCapacity", "fsm/topology.defaultCapacity", "fsm/topology.maxRegions",
+	"fsm.Schema", "fsm.chunkSize", "fsm/topology.maxCapacity", "fsm/topology.defaultCapacity", "fsm/topology.maxRegions", "fsm/topology.presetIdle",
 }
 
 // movedRules has the present name of each released constant that has moved or was renamed.

@@ -6,14 +6,19 @@ import (
 	"testing"
 
 	filev1 "roster/proto/roster/file/v1"
+	"roster/proto/strictyaml"
 )
 
-func TestScriptsMayExtendADiscoveredConfig(t *testing.T) {
+func TestAConfigThatAScriptHasExtendedIsStillRead(t *testing.T) {
 	const own = "{name: own, driver: builtin, storage: db, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: 1143}]}]}"
 	found := &filev1.DaemonConfig{Name: "found", Driver: DriverBuiltin, Storage: "db", Services: []*filev1.ServiceConfig{
 		{Name: "jmap", Endpoints: []*filev1.EndpointConfig{{Host: "127.0.0.1", Port: 8080}}},
 	}}
-	written := formatDiscovered(&filev1.AgentConfig{Node: "mail-1", Dir: t.TempDir(), Daemons: []*filev1.DaemonConfig{found}})
+	// This is what the join of 0.5.0 wrote.
+	written := string(strictyaml.Format(&filev1.AgentConfig{Node: "mail-1", Dir: t.TempDir()})) +
+		"# Generated. If the file has this key a second time, that one counts: daemons\n" +
+		string(strictyaml.Format(&filev1.AgentConfig{Daemons: []*filev1.DaemonConfig{found}})) +
+		"# End of the generated lines.\n"
 	for name, c := range map[string]struct {
 		text string
 		// want are the names of the daemons. nil means that the config is refused.

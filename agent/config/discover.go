@@ -69,7 +69,7 @@ func (q Discovery) Discover(ctx context.Context) (*filev1.AgentConfig, []byte, e
 	for _, note := range notes {
 		text += "# " + strings.ReplaceAll(note, "\n", "\n#   ") + "\n" // a daemon's error may have several lines
 	}
-	text += formatDiscovered(config)
+	text += string(strictyaml.Format(config))
 	raw := &filev1.AgentConfig{}
 	file := configFile.Read("the discovered config", []byte(text), raw)
 	return config, []byte(text), file.Check(findingsOfNew(raw))
@@ -102,9 +102,4 @@ func (q Discovery) complete(ctx context.Context, d *discover.Daemon) (missing []
 		d.Answered(ctx, Claims(Config{Daemons: []*filev1.DaemonConfig{d.Config}}, nil).GetServices())
 	}
 	return missing, nil
-}
-
-// formatDiscovered returns the text of a config. A script may append its own list of daemons to it.
-func formatDiscovered(config *filev1.AgentConfig) string {
-	return strictyaml.MarkGenerated(string(strictyaml.Format(config)), "daemons")
 }

@@ -9,6 +9,7 @@ import (
 
 	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
+	"roster/proto/strictyaml"
 )
 
 // File is a config as it is written, without defaults. A command that changes a config uses it.
@@ -39,7 +40,7 @@ func (f File) Replace(content *filev1.AgentConfig) error {
 	if proto.Equal(content, f.Content) {
 		return nil
 	}
-	heading, body := leadingComments(f.text), formatDiscovered(content)
+	heading, body := leadingComments(f.text), string(strictyaml.Format(content))
 	if _, err := parseConfig(f.Path, []byte(heading+body), nil); err != nil {
 		return err
 	}
@@ -47,7 +48,7 @@ func (f File) Replace(content *filev1.AgentConfig) error {
 	if err != nil {
 		return err
 	}
-	if edited := f.text != heading+formatDiscovered(f.Content); edited {
+	if edited := f.text != heading+string(strictyaml.Format(f.Content)); edited {
 		kept := f.Path + time.Now().UTC().Format(".20060102-150405")
 		if err := atomicfile.Write(kept, []byte(f.text), 0o600); err != nil {
 			return err

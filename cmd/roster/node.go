@@ -62,7 +62,7 @@ type nodeWrite struct {
 // command completes a command that changes one node.
 func (n *nodeWrite) command(sh *shell, cmd *cobra.Command, do action) *cobra.Command {
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1), sh.complete(nodeIDs)
-	n.expected.addTo(cmd, "expected-generation", "for scripts: fail if the node's services have changed since you read this `number` from the key \"generation\" of \"roster node get -o json\"")
+	n.expected.addTo(cmd, "expected-generation", "for scripts: fail if the node's services or settings have changed since you read this `number` from the key \"generation\" of \"roster node get -o json\"")
 	return n.writeFlags.command(sh, cmd, do)
 }
 

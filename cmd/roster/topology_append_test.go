@@ -18,9 +18,8 @@ func TestScriptsMayAppendToAPreset(t *testing.T) {
 		extraPool bool
 		services  []string
 	}{
-		"":                                      {false, []string{"imap"}},
-		"survives: {nodes: 1}\n":                {false, []string{"imap"}},
-		"  - {name: jmap, floor: 1}\n":          {false, []string{"imap", "jmap"}},
+		"":                                      {false, nil},
+		"survives: {nodes: 1}\n":                {false, nil},
 		"services:\n  - {name: jmap, floor: 1}": {false, []string{"jmap"}},
 		"  - {name: extra, services: [pop3], count: 1}\n":                                   {true, nil},
 		"  - {name: extra, services: [pop3], count: 1}\nservices: [{name: pop3, floor: 1}]": {true, []string{"pop3"}},
@@ -35,7 +34,31 @@ func TestScriptsMayAppendToAPreset(t *testing.T) {
 			t.Errorf("with %q: %v, %v", appended, parsed, err)
 		}
 	}
-	if _, err := topology.Parse("preset.yaml", []byte(preset+"  - {name: jmap, flor: 1}\n")); err == nil {
-		t.Error("a mistaken entry is accepted")
+}
+
+func TestASecondListOfServicesDropsNoSettings(t *testing.T) {
+	t.Parallel()
+	preset, err := verb(t, "topology", "preset", "paired", "--nodes", "10", "--rebalance-sessions")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := topology.Parse("preset.yaml", []byte(preset+"services: [{name: jmap, floor: 1}]\n")); err == nil {
+		t.Error("the second list is accepted")
+	}
+}
+
+func TestAPresetOfTheLastReleaseIsStillReadWithASecondList(t *testing.T) {
+	t.Parallel()
+	parsed, err := topology.Parse("preset.yaml", []byte(`name: unified
+pools:
+  - {name: everything, services: [imap, jmap], all: true}
+# Generated. If the file has this key a second time, that one counts: services
+services:
+  - {name: imap, drain_idle: 30s}
+# End of the generated lines.
+services: [{name: jmap, floor: 2}]
+`))
+	if err != nil || len(parsed.GetServices()) != 1 || parsed.GetServices()[0].GetFloor() != 2 {
+		t.Errorf("%v, %v", parsed, err)
 	}
 }

@@ -142,6 +142,7 @@ func compareOffline(ctx context.Context, sh *shell, input *offlineFlags, with to
 	if c.Cluster, err = c.assemble(list, time.Now().UTC()); err != nil {
 		return nil, explainImpossible(err)
 	}
+	c.Written = c.from.GetTopology()
 	c.warnWithoutFrom(sh)
 	progress := screen.StartProgress(sh.err, "comparing the models")
 	defer progress.Close()

@@ -5,10 +5,13 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/nodelist"
 	"roster/cmd/internal/view"
+	"roster/fsm/planner"
 	"roster/fsm/topology"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -19,8 +22,8 @@ func newTopologyPreset(sh *shell) *cobra.Command {
 	var with topology.PresetOptions
 	cmd := &cobra.Command{
 		Use:   "preset MODEL [--nodes FILE|NUMBER]",
-		Short: "Print a first topology for your nodes",
-		Long: `Print a first topology for your nodes. MODEL is one of these:
+		Short: "Print the topology of a model for your nodes",
+		Long: `Print the topology of a model for your nodes. MODEL is one of these:
 
     unified           every node runs all services
     service-specific  every node runs one service
@@ -31,7 +34,8 @@ func newTopologyPreset(sh *shell) *cobra.Command {
 "roster topology compare" helps you to choose a model.
 
 By default, the command uses the cluster's nodes, with their regions and the services that they
-can run. If no node can run a service, the topology leaves that service out.
+can run. If no node can run a service, the topology leaves that service out. It keeps all other
+services and keys of the cluster's topology.
 
 To work without a cluster, give --nodes with a file, such as the output of
 "roster node list -o json". Or give --nodes with a number: the command then assumes nodes in
@@ -50,11 +54,12 @@ three regions, which can run all services.`,
 		if err := checkModel(args[0]); err != nil {
 			return err
 		}
-		on, err := presetNodes(sh, cmd, &input)
+		on, current, err := presetInput(sh, cmd, &input)
 		if err != nil {
 			return err
 		}
 		warnOfUnusable(sh, on.Nodes)
+		on.Nodes, with.Current = planner.ForPresets(on.Nodes, current), current
 		source, err := with.Source(args[0], on.Nodes, on.Origin == nodelist.Invented)
 		if err != nil {
 			return err
@@ -98,14 +103,16 @@ func withoutNodesFlag(err error) error {
 		"To do without one, add a number, such as --nodes 10, or a file that lists the nodes", err)
 }
 
-// presetNodes returns the nodes of --nodes, or else those of the cluster.
-func presetNodes(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.List, error) {
+// presetInput returns the nodes of --nodes. Without that flag, it returns the cluster's nodes and its topology,
+// which is nil if there is none yet.
+func presetInput(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.List, *v1.Topology, error) {
 	if input.enabled(cmd) {
-		return readNodes(sh.in, input.nodes)
+		listed, err := readNodes(sh.in, input.nodes)
+		return listed, nil, err
 	}
 	link, err := sh.connect.Open()
 	if err != nil {
-		return nodelist.List{}, withoutNodesFlag(err)
+		return nodelist.List{}, nil, withoutNodesFlag(err)
 	}
 	defer link.Close()
 	listed, err := list(cmd.Context(), sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{})
@@ -113,9 +120,13 @@ func presetNodes(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.L
 		err = exit.NotFoundf("no node has registered yet")
 	}
 	if err != nil {
-		return nodelist.List{}, withoutNodesFlag(err)
+		return nodelist.List{}, nil, withoutNodesFlag(err)
 	}
-	return nodelist.List{Nodes: listed.GetNodes(), Origin: nodelist.Recorded}, nil
+	current, err := call(cmd.Context(), sh, v1.NewTopologyServiceClient(link).GetTopology, &v1.GetTopologyRequest{})
+	if err != nil && status.Code(err) != codes.NotFound {
+		return nodelist.List{}, nil, err
+	}
+	return nodelist.List{Nodes: listed.GetNodes(), Origin: nodelist.Recorded}, current.GetRevision().GetTopology(), nil
 }
 
 // warnOfUnusable names the nodes that a preset counts although they would get no services now.

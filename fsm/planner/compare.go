@@ -29,7 +29,8 @@ func CompareModels(c *whatif.Cluster, r *v1.CompareModelsRequest, figures map[st
 	}
 	q := question{
 		cluster: c,
-		presets: topology.PresetOptions{Submission: r.GetSubmission(), Tasks: r.GetTasks(), RebalanceSessions: r.GetRebalanceSessions()},
+		nodes:   ForPresets(c.Nodes, c.Written),
+		presets: topology.PresetOptions{Submission: r.GetSubmission(), Tasks: r.GetTasks(), RebalanceSessions: r.GetRebalanceSessions(), Current: c.Written},
 		load:    response.GetLoad(),
 		stop:    stop,
 	}
@@ -49,6 +50,7 @@ func CompareModels(c *whatif.Cluster, r *v1.CompareModelsRequest, figures map[st
 // question has what is the same for all models.
 type question struct {
 	cluster *whatif.Cluster
+	nodes   []*v1.Node
 	presets topology.PresetOptions
 	load    []*v1.ServiceTotal
 	stop    func() bool
@@ -57,12 +59,12 @@ type question struct {
 // answer examines one model. A model that does not fit is no error.
 func (q question) answer(model string) (*v1.ModelComparison, error) {
 	row := &v1.ModelComparison{Model: model}
-	preset, err := q.presets.Preset(model, q.cluster.Nodes)
+	preset, err := q.presets.Preset(model, q.nodes)
 	if err != nil {
 		row.Obstacles = obstacleOf(errors.Unwrap(err)) // the outer error only names the model
 		return row, nil
 	}
-	source, err := q.presets.Source(model, q.cluster.Nodes, false)
+	source, err := q.presets.Source(model, q.nodes, false)
 	if err != nil {
 		return nil, err
 	}
@@ -105,12 +107,16 @@ func obstacleOf(err error) []*v1.Reason {
 	return []*v1.Reason{reasons.Quote(text)}
 }
 
-// obstaclesIn returns why the nodes cannot fill the preset of a plan. Stops and broken floors on
-// the way are no obstacles: they are the price of the change, which the operator can accept.
+// obstaclesIn returns why the nodes cannot fill the preset of a plan, or which services it leaves without a node.
+// Stops and broken floors on the way are no obstacles: the operator can accept those.
 func obstaclesIn(plan *v1.Plan) (obstacles []*v1.Reason) {
 	if floorless := consent.Floorless(plan); floorless != nil {
 		obstacles = append(obstacles, floorless)
 	}
+	unserved := func(r *v1.Reason) bool {
+		return slices.Contains([]string{reasons.ServiceEnds, reasons.DataOnNodes, reasons.StoreNotServed}, r.GetCode())
+	}
+	obstacles = slices.Concat(obstacles, slice.Filter(plan.GetNotices(), unserved), plan.GetUnkept())
 	if !slices.Contains(plan.GetNeeds(), consent.AllowShortage) {
 		return obstacles
 	}

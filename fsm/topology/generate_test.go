@@ -88,7 +88,7 @@ func drawTopology(t *rapid.T) *v1.Topology {
 				s.DrainTimeout = drawDuration(t, "drain", minDrain, maxDrain)
 			}
 			if !slices.Contains(confirming, name) && rapid.Bool().Draw(t, "has drain_idle") {
-				s.DrainIdle, s.RebalanceSessions = seconds(presetIdle), rapid.Bool().Draw(t, "rebalances sessions")
+				s.DrainIdle, s.RebalanceSessions = seconds(imapIdle), rapid.Bool().Draw(t, "rebalances sessions")
 			}
 			s.Floors = drawFloors(t, top, name)
 			top.Services = append(top.Services, s)

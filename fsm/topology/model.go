@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/mail/background"
-	"roster/internal/mail/service"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -15,21 +13,17 @@ import (
 const MixedModel = "mixed"
 
 // Model returns the model that a topology's structure follows: one of Models,
-// or MixedModel. Names, sizes, floors, policy and the order of the pools do not
-// matter, nor do shared pools for background tasks. Any other shared pool makes
-// a topology mixed.
+// or MixedModel. Only the pools of imap, jmap, webdav and SMTP matter, and not their
+// names, sizes or order. A shared pool with one of these makes a topology mixed.
 //
 // In a geographic topology, each pool belongs to one region. There are at least
 // two regions, and not all of them have the same pools. In the other models,
 // the pools are exactly those of the preset, and none is limited to a region.
-// A pool with smtp-outbound may also have submission, and one with jmap may have
-// exchange. Only a unified topology may have other services, because every node
-// still runs every service.
 //
 // A preset may leave out services, and several models may then have the same
 // pools. Only for such pools, the name of the topology says which model it is.
 func Model(t *v1.Topology) string {
-	pools := slices.DeleteFunc(slices.Clone(t.GetPools()), onlyAddsTasks)
+	pools := slice.Filter(t.GetPools(), func(p *v1.Pool) bool { return len(mainServicesOf(p)) > 0 })
 	if len(pools) == 0 || slices.ContainsFunc(pools, (*v1.Pool).GetShared) {
 		return MixedModel
 	}
@@ -38,9 +32,6 @@ func Model(t *v1.Topology) string {
 			return geographic
 		}
 		return MixedModel
-	}
-	if len(pools) == 1 && isUnified(pools[0]) {
-		return unified
 	}
 	shape := shapeOf(pools)
 	for _, b := range modelTemplates {
@@ -61,38 +52,24 @@ func isReducedPreset(model string, pools []*v1.Pool) bool {
 	if err != nil {
 		return false
 	}
-	var placed []string
-	for _, p := range pools {
-		names, _ := expandNames(p.GetServices(), nil)
-		placed = append(placed, names...)
-	}
-	with := PresetOptions{Submission: true}
-	leftOut := slice.Filter(with.poolServices(), func(service string) bool { return !slices.Contains(placed, service) })
-	return slices.Equal(shapeOf(pools), shapeOfTemplates(with.adapt(b.pools, leftOut)))
+	placed := slices.Concat(slice.Map(pools, mainServicesOf)...)
+	leftOut := slice.Filter(mainServices, func(name string) bool { return !slices.Contains(placed, name) })
+	return slices.Equal(shapeOf(pools), shapeOfTemplates(PresetOptions{}.adapt(b.pools, leftOut)))
 }
 
 func shapeOfTemplates(pools []poolTemplate) []string {
 	return shapeOf(slice.Map(pools, func(p poolTemplate) *v1.Pool { return &v1.Pool{Services: p.services} }))
 }
 
-func onlyAddsTasks(p *v1.Pool) bool {
-	hasClients := func(service string) bool { return !slices.Contains(background.All(), service) }
-	return p.GetShared() && !slices.ContainsFunc(p.GetServices(), hasClients)
+func mainServicesOf(p *v1.Pool) []string {
+	names, _ := expandNames(p.GetServices(), nil)
+	return slice.Filter(names, isMain)
 }
 
-// shapeOf returns the services of each pool, sorted, so that equal structures
+// shapeOf returns the main services of each pool, sorted, so that equal structures
 // give equal results.
 func shapeOf(pools []*v1.Pool) []string {
-	shape := slice.Map(pools, func(p *v1.Pool) string {
-		names, _ := expandNames(p.GetServices(), nil)
-		if slices.Contains(names, "smtp-outbound") {
-			names = slice.Filter(names, func(name string) bool { return name != "submission" })
-		}
-		if slices.Contains(names, "jmap") {
-			names = slice.Filter(names, func(name string) bool { return name != service.Exchange })
-		}
-		return strings.Join(slices.Sorted(slices.Values(names)), " ")
-	})
+	shape := slice.Map(pools, func(p *v1.Pool) string { return strings.Join(slices.Sorted(slices.Values(mainServicesOf(p))), " ") })
 	slices.Sort(shape)
 	return shape
 }
@@ -100,12 +77,6 @@ func shapeOf(pools []*v1.Pool) []string {
 func boundToRegion(p *v1.Pool) bool {
 	_, bound := p.GetWhere()["region"]
 	return bound
-}
-
-// isUnified reports whether a pool has every service that the preset unified has.
-func isUnified(p *v1.Pool) bool {
-	names, _ := expandNames(p.GetServices(), nil)
-	return !slices.ContainsFunc(modelTemplates[0].pools[0].services, func(service string) bool { return !slices.Contains(names, service) })
 }
 
 // isGeographic reports whether each pool belongs to one region, and the regions

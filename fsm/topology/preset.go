@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"roster/internal/mail/background"
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -61,7 +62,7 @@ const (
 var modelTemplates = []modelTemplate{
 	{
 		model: unified, about: "Unified: one pool, and every node serves everything.",
-		pools: []poolTemplate{{"everything", []string{"imap", "jmap", "webdav", "smtp-inbound", "smtp-outbound"}, 1}}, size: byAll,
+		pools: []poolTemplate{{"everything", mainServices, 1}}, size: byAll,
 	},
 	{
 		model: serviceSpecific, about: "Service-specific: each node is dedicated to one service.",
@@ -102,7 +103,8 @@ func templateOf(model string) (modelTemplate, error) {
 // Preset returns the topology of a model for the given nodes. Each pool gets at least one
 // node. Counts and regions come from the nodes. A node without claimed services can run
 // every service. Preset leaves out each service that no node can run, and each pool that then
-// has no service. It puts exchange beside jmap if the nodes offer it.
+// has no service. It puts exchange beside jmap if the nodes offer it. The pools spread over
+// the regions and zones of the nodes.
 // The order of the nodes does not matter. The caller may change the result.
 // The error may wrap ErrUnknownModel or ErrTooFewNodes.
 func Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
@@ -118,6 +120,9 @@ type PresetOptions struct {
 	Tasks bool
 	// RebalanceSessions gives imap the key rebalance_sessions.
 	RebalanceSessions bool
+	// Current is the cluster's topology as it was written, or nil. The preset keeps all of it that
+	// the model does not decide.
+	Current *v1.Topology
 }
 
 // extend returns the pools with the added services.
@@ -133,29 +138,79 @@ func (o PresetOptions) extend(pools []poolTemplate) []poolTemplate {
 
 // Preset is like the function Preset, with the added services.
 func (o PresetOptions) Preset(model string, nodes []*v1.Node) (*v1.Topology, error) {
+	p, err := o.preset(model, nodes)
+	return p.Topology, err
+}
+
+// preset is a topology, and how it came about.
+type preset struct {
+	*v1.Topology
+	// divided are the nodes that the model divides, with only the services that they may run.
+	divided []*v1.Node
+	// kept are the last pools. They come from the current topology.
+	kept []*v1.Pool
+}
+
+func (o PresetOptions) preset(model string, nodes []*v1.Node) (preset, error) {
 	b, err := templateOf(model)
 	if err != nil {
-		return nil, err
+		return preset{}, err
 	}
-	pools, err := o.poolsOf(b, nodes)
+	t := withoutPools(o.Current)
+	t.Name = model
+	keepSenderLabels(t, o.Current)
+	var sendingRegions []string
+	if model == geographic {
+		sendingRegions = valuesInAll(poolsWith(o.Current.GetPools(), service.Outbound), "region")
+	}
+	allowed := asAllowed(nodes, t, sendingRegions)
+	further := o.further(allowed)
+	divided := further.freeNodes(allowed)
+	pools, err := o.poolsOf(b, divided)
 	if err != nil {
-		return nil, fmt.Errorf("the model %s: %w", model, o.withOtherModels(err, nodes))
+		return preset{}, fmt.Errorf("the model %s: %w", model, o.withOtherModels(err, divided))
 	}
-	if offerExchange(nodes) {
-		addExchange(pools)
+	if offerExchange(divided) {
+		addBeside(pools, "jmap", service.Exchange)
 	}
-	t := &v1.Topology{Name: model, Pools: pools}
-	if hasIMAP(t) {
-		t.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(presetIdle), RebalanceSessions: o.RebalanceSessions}}
+	for _, main := range mainServices {
+		addBeside(pools, main, further.beside[main]...)
 	}
-	if o.Tasks {
-		t.Pools = append(t.Pools, background.Pool(background.Housekeeping, len(nodes)), background.Pool(background.Indexing, len(nodes)))
-		if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none
-			t.Pools = append(t.Pools, background.Pool(background.Push, len(nodes)))
-		}
+	keepUsers(pools, o.Current)
+	addSpread(pools, divided)
+
+	t.Pools = slices.Concat(pools, o.taskPools(nodes))
+	for _, p := range further.pools {
+		p.Name = UnusedPoolName(p.GetName(), t.GetPools())
+		t.Pools = append(t.Pools, p)
+	}
+	if o.RebalanceSessions && slices.Contains(Placed(t), "imap") {
+		entryOf(t, "imap").RebalanceSessions = true
 	}
 	declareLaterServices(t)
-	return t, nil
+	if o.Current != nil {
+		if err := Validate(t); err != nil {
+			return preset{}, fmt.Errorf("the model %s: %w", model, err)
+		}
+	}
+	return preset{Topology: t, divided: divided, kept: further.pools}, nil
+}
+
+// taskPools returns a shared pool for each task that is wanted, and has no pool yet.
+func (o PresetOptions) taskPools(nodes []*v1.Node) (pools []*v1.Pool) {
+	if !o.Tasks {
+		return nil
+	}
+	tasks := []string{background.Housekeeping, background.Indexing}
+	if listsTask(nodes, background.Push) || !listsTask(nodes, background.Housekeeping) { // invented nodes list none
+		tasks = append(tasks, background.Push)
+	}
+	for _, task := range tasks {
+		if !slices.Contains(Placed(o.Current), task) {
+			pools = append(pools, background.Pool(task, len(nodes)))
+		}
+	}
+	return pools
 }
 
 // poolsOf returns the pools of a model for the given nodes, without those for tasks.
@@ -172,17 +227,11 @@ func (o PresetOptions) poolsOf(b modelTemplate, nodes []*v1.Node) ([]*v1.Pool, e
 	return b.fill(nodes)
 }
 
-func hasIMAP(t *v1.Topology) bool { return slices.Contains(Placed(t), "imap") }
-
 func listsTask(nodes []*v1.Node, name string) bool {
 	return slices.ContainsFunc(nodes, func(n *v1.Node) bool {
 		return slice.Find(n.GetClaims().GetServices(), (*v1.ServiceClaim).GetName, name).GetTask()
 	})
 }
-
-// presetIdle is the drain_idle of IMAP in a preset, in seconds. It is longer than the pause
-// between two progress messages that Dovecot sends during a long command.
-const presetIdle = 30
 
 // fill gives the pools of a model their sizes.
 func (b modelTemplate) fill(nodes []*v1.Node) ([]*v1.Pool, error) {

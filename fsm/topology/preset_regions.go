@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/mail/service"
 	"roster/proto/english"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
@@ -40,7 +41,7 @@ func geographicPools(sets [][]poolTemplate, nodes []*v1.Node) ([]*v1.Pool, error
 	var first error
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		for _, mixes := range mixesOf(sets, order, len(regions)) {
-			pools, err := poolsOfRegions(mixes, regions)
+			pools, err := poolsOfRegions(onlyWhereAllowed(mixes, regions), regions)
 			if err == nil {
 				return pools, nil
 			}
@@ -48,6 +49,23 @@ func geographicPools(sets [][]poolTemplate, nodes []*v1.Node) ([]*v1.Pool, error
 		}
 	}
 	return nil, first
+}
+
+// onlyWhereAllowed takes sending out of the pools of each region in which no node may send. It does not if
+// that would leave no pool that sends.
+func onlyWhereAllowed(mixes [][]poolTemplate, regions []regionNodes) [][]poolTemplate {
+	sends := func(p poolTemplate) bool { return slices.Contains(p.services, service.Outbound) }
+	maySend := func(n *v1.Node) bool { return canRun(n, []string{service.Outbound}) }
+	allowed := slices.Clone(mixes)
+	for i, region := range regions {
+		if slices.ContainsFunc(mixes[i], sends) && !slices.ContainsFunc(region.nodes, maySend) {
+			allowed[i] = PresetOptions{}.adapt(mixes[i], []string{service.Outbound, "submission"})
+		}
+	}
+	if !slices.ContainsFunc(slices.Concat(allowed...), sends) {
+		return mixes
+	}
+	return allowed
 }
 
 func describeRegions(nodes int, regions []regionNodes) string {

@@ -52,15 +52,6 @@ func offerExchange(nodes []*v1.Node) bool {
 	return slices.ContainsFunc(nodes, lists) && !slices.ContainsFunc(nodes, lacks)
 }
 
-// addExchange puts exchange into each pool that has jmap.
-func addExchange(pools []*v1.Pool) {
-	for _, p := range pools {
-		if at := slices.Index(p.GetServices(), "jmap"); at >= 0 {
-			p.Services = slices.Insert(p.Services, at+1, service.Exchange)
-		}
-	}
-}
-
 // errNoService returns the error for nodes that can run none of the services of a preset.
 func errNoService(services []string) error {
 	return fmt.Errorf("%w: no node can run %s\n  fix: add one of these services to a node, or write your own pools",

@@ -125,8 +125,8 @@ func TestEachSetOfServicesGivesAValidPresetThatReadsBack(t *testing.T) {
 					t.Errorf("%s places %v", what, Placed(top))
 				}
 			}
-			// A geographic topology is mixed if its regions no longer differ.
-			if got := Model(top); got != model && model != geographic {
+			// A geographic topology is mixed if its regions no longer differ. Without a main service, no model applies.
+			if got := Model(top); got != model && model != geographic && slices.ContainsFunc(Placed(top), isMain) {
 				t.Errorf("%s is recognised as %s", what, got)
 			}
 		}

@@ -19,7 +19,7 @@ func TestEachModelRebalancesSessionsOnlyOnRequest(t *testing.T) {
 			}
 			source, _ := with.Source(model, nodes, false)
 			got, err := Parse(model, source)
-			if err != nil || !proto.Equal(got, want) || got.GetServices()[0].GetRebalanceSessions() != with.RebalanceSessions {
+			if err != nil || !proto.Equal(got, want) || entryOf(got, "imap").GetRebalanceSessions() != with.RebalanceSessions {
 				t.Errorf("%+v: %v\n%s", with, err, source)
 			}
 		}

@@ -5,8 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/internal/slice"
 	"roster/proto/english"
+	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
 )
@@ -20,10 +23,12 @@ func PresetSource(model string, nodes []*v1.Node, assumed bool) ([]byte, error) 
 
 // Source is like PresetSource, with the added services.
 func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]byte, error) {
-	t, err := o.Preset(model, nodes)
+	made, err := o.preset(model, nodes)
 	if err != nil {
 		return nil, err
 	}
+	t, nodes := made.Topology, made.divided
+	written := t.GetPools()[:len(t.GetPools())-len(made.kept)]
 	b, _ := templateOf(model) // Preset has found the model.
 	leftOut := o.leftOut(nodes)
 	b.pools = o.adapt(b.pools, leftOut)
@@ -35,10 +40,10 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	}
 	comment("%s\n", b.about)
 	comment("Written for %s, which get:", english.Count(len(nodes), "node"))
-	sizes := presetSizes(b, t, nodes)
+	sizes := presetSizes(b, written, nodes)
 	services := make(map[string]int)
 	total := 0
-	for i, p := range t.GetPools() {
+	for i, p := range written {
 		comment("  %-12s %s", p.GetName(), english.Count(sizes[i], "node"))
 		for _, s := range p.GetServices() {
 			services[s] += sizes[i]
@@ -58,32 +63,27 @@ func (o PresetOptions) Source(model string, nodes []*v1.Node, assumed bool) ([]b
 	if model == geographic {
 		writeRegions(comment, t, nodes, assumed)
 	}
-	fmt.Fprintf(&out, "name: %s\npools:\n", strictyaml.Quote(t.GetName()))
-	for _, line := range poolLines(t.GetPools()) {
+	if o.Current != nil {
+		comment("All other services and keys are from the topology %s.", o.Current.GetName())
+	}
+	rest := withoutPools(t)
+	rest.Cluster, rest.Name = "", ""
+	rest.Services = slice.Filter(rest.GetServices(), needsEntry)
+	out.Write(Format(&v1.Topology{Cluster: t.GetCluster(), Name: t.GetName()}))
+	out.WriteString("pools:\n")
+	for _, line := range poolLines(written) {
 		out.WriteString("  - " + line + "\n")
 	}
-	if !hasIMAP(t) { // the remaining lines are all about imap
-		return []byte(out.String()), nil
+	for _, p := range made.kept {
+		out.WriteString("  - " + strictyaml.FormatInline(p.ProtoReflect()) + "\n")
 	}
-	comment("A drain ends quiet IMAP sessions early.")
-	if o.RebalanceSessions {
-		comment("They also end on a node that has far more than its share.")
-	}
-	// Users' files have the comment of MarkGenerated, and members find the list by its exact words.
-	// So those words stay, and this explains them.
-	comment(`To set more for a service, edit the list "services" below. If you add a second
-list "services" instead, Roster ignores this one, and so its drain_idle.
-The next line tells Roster that:`)
-	return []byte(out.String() + o.services()), nil
+	out.Write(Format(rest))
+	return []byte(out.String()), nil
 }
 
-// services returns the last lines of a preset.
-func (o PresetOptions) services() string {
-	keys := fmt.Sprintf("drain_idle: %ds", presetIdle)
-	if o.RebalanceSessions {
-		keys += ", rebalance_sessions: true"
-	}
-	return strictyaml.MarkGenerated("services:\n  - {name: imap, "+keys+"}\n", "services")
+// needsEntry reports whether a file must have an entry. Parse adds an empty one for a service that Roster knows.
+func needsEntry(s *v1.Service) bool {
+	return !slices.Contains(laterServices(), s.GetName()) || !proto.Equal(s, &v1.Service{Name: s.GetName()})
 }
 
 func writeRegions(comment func(string, ...any), t *v1.Topology, nodes []*v1.Node, assumed bool) {
@@ -114,11 +114,11 @@ func writeRegions(comment func(string, ...any), t *v1.Topology, nodes []*v1.Node
 }
 
 // presetSizes returns how many of the given nodes each pool of a preset gets.
-func presetSizes(b modelTemplate, t *v1.Topology, nodes []*v1.Node) (sizes []int) {
+func presetSizes(b modelTemplate, pools []*v1.Pool, nodes []*v1.Node) (sizes []int) {
 	if b.model != geographic {
 		sizes, _ = slotsOf(b.pools, nodes) // Preset has found no shortage.
 	}
-	return append(sizes, slice.Map(t.GetPools()[len(sizes):], func(p *v1.Pool) int { return int(p.GetCount()) })...)
+	return append(sizes, slice.Map(pools[len(sizes):], func(p *v1.Pool) int { return int(p.GetCount()) })...)
 }
 
 // poolLines returns one line for each pool. The keys are aligned in columns, as
@@ -147,6 +147,12 @@ func poolLines(pools []*v1.Pool) []string {
 		}
 		if regions := p.GetWhere()["region"].GetValues(); len(regions) > 0 {
 			size += fmt.Sprintf(", where: {region: %s}", strictyaml.Quote(regions[0]))
+		}
+		if len(p.GetSpread()) > 0 {
+			size += fmt.Sprintf(", spread: [%s]", strings.Join(p.GetSpread(), ", "))
+		}
+		if p.GetUsers() != v1.Grouping_GROUPING_UNSPECIFIED {
+			size += ", users: " + strictyaml.Quote(strings.ReplaceAll(enum.Word(p.GetUsers()), "_", "-"))
 		}
 		lines[i] = fmt.Sprintf("%-*s %-*s %s}", widest, names[i], wide, services[i], size)
 	}

@@ -17,7 +17,7 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-func TestForTenNodesAPresetIsTheExample(t *testing.T) {
+func TestForTenNodesAPresetIsTheExampleWithSpread(t *testing.T) {
 	ten, err := ParseNodes("nodes.yaml", ExampleNodes())
 	if err != nil {
 		t.Fatal(err)
@@ -36,8 +36,7 @@ func TestForTenNodesAPresetIsTheExample(t *testing.T) {
 			t.Errorf("%s: %v", model, err)
 			continue
 		}
-		want.Services = []*v1.Service{{Name: "imap", DrainIdle: seconds(30)}}
-		if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
+		if diff := cmp.Diff(want, got, protocmp.Transform(), protocmp.IgnoreFields(&v1.Pool{}, "spread")); diff != "" {
 			t.Errorf("%s: -example +preset\n%s", model, diff)
 		}
 	}
@@ -342,8 +341,8 @@ func TestAModelIsRecognisedUpToNamesAndSizesAlone(t *testing.T) {
 				continue // every region may have different pools
 			}
 			want := MixedModel
-			if model == unified && what == "a service more" {
-				want = unified // every node also runs that service
+			if what == "a service more" {
+				want = model // only the five main services count
 			}
 			if got := Model(change(model, f)); got != want {
 				t.Errorf("%s with %s is %s", model, what, got)

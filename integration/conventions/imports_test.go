@@ -42,7 +42,7 @@ var importRules = []importRule{
 	{from: "fsm/... !fsm/planner", never: "fsm"},
 	{from: "fsm/... !fsm internal/health/...", never: "internal/evidence internal/maintenance internal/explain"},
 	{from: "fsm/solver fsm/canonical", never: "..."},
-	{from: "fsm/topology fsm/location", never: "internal/node fsm/... !fsm/solver !fsm/schema"},
+	{from: "fsm/topology fsm/location", never: "internal/node fsm/... !fsm/solver !fsm/schema !fsm/location"},
 	{from: "fsm/effect fsm/eligible fsm/floor", never: "fsm/eligible fsm/floor fsm/freeze " + planner},
 	{from: "fsm/placement", never: planner},
 	{from: "fsm/traffic fsm/users", never: planner + " !fsm/traffic"},

@@ -5,23 +5,9 @@ import (
 	"strings"
 )
 
-// The comments around a generated key. The first one continues with the key.
-const (
-	generatedBegin = "# Generated. If the file has this key a second time, that one counts: "
-	generatedEnd   = "# End of the generated lines."
-)
-
-// MarkGenerated puts comments around a key at the left margin, and its value. Read then lets
-// the rest of the file override that key. Use it for a key that scripts may
-// append to a generated file.
-func MarkGenerated(text, key string) string {
-	lines := strings.Split(text, "\n")
-	from, to := linesOf(lines, key, 0)
-	if from < 0 {
-		return text
-	}
-	return strings.Join(slices.Concat(lines[:from], []string{generatedBegin + key}, lines[from:to], []string{generatedEnd}, lines[to:]), "\n")
-}
+// Presets and joins up to 0.5.0 wrote this comment above a key, and the key after it. Users' files may
+// have that key a second time, and the second one then counts.
+const generatedBegin = "# Generated. If the file has this key a second time, that one counts: "
 
 // linesOf returns the lines of a key at the left margin and of its value. The search begins at
 // the index start. from is -1 if there is no such key.
@@ -38,7 +24,7 @@ func linesOf(lines []string, key string, start int) (from, to int) {
 	return from, to
 }
 
-// generated is the key that MarkGenerated has marked in a file.
+// generated is the key that generatedBegin marks in a file.
 type generated struct {
 	key string
 	// lastLine is the number of its last line.

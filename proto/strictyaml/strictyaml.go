@@ -49,7 +49,7 @@ type Part struct {
 }
 
 // Read reads a file into a message. The message is complete only if Err of the
-// returned File is nil. For a key that may be repeated, see MarkGenerated.
+// returned File is nil. For a key that may be repeated, see generatedBegin.
 func (s *Schema) Read(fileName string, src []byte, into proto.Message) *File {
 	text, fault := s.decode(fileName, src)
 	if fault != nil {

@@ -39,7 +39,7 @@ func TestCompareModelsAgreesWithPlanTopologyAndChangesNothing(t *testing.T) {
 			}
 			planned, err := v1.NewTopologyServiceClient(l).PlanTopology(t.Context(), &v1.PlanTopologyRequest{Source: []byte(m.GetSource())})
 			l.must(err)
-			if !proto.Equal(planned.GetPlan().GetSummary(), m.GetMoves().GetSummary()) || strings.Join(m.GetMoves().GetEndedServices(), " ") != "pop3" {
+			if !proto.Equal(planned.GetPlan().GetSummary(), m.GetMoves().GetSummary()) || len(planned.GetPlan().GetEnds()) > 0 {
 				t.Errorf("%s has %v, and its plan %v", m.GetModel(), m.GetMoves(), planned.GetPlan().GetSummary())
 			}
 		}

@@ -1,10 +1,10 @@
 package draft
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"roster/fsm/topology"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -30,14 +30,5 @@ func shortName(services []string, others []*v1.Pool) string {
 			base = "mail"
 		}
 	}
-	return unusedName(base, others)
-}
-
-// unusedName returns base, with a number if another pool has that name.
-func unusedName(base string, others []*v1.Pool) string {
-	name := base
-	for n := 2; slice.Find(others, (*v1.Pool).GetName, name) != nil; n++ {
-		name = fmt.Sprint(base, "-", n)
-	}
-	return name
+	return topology.UnusedPoolName(base, others)
 }

@@ -26,7 +26,7 @@ type Options struct {
 	RebalanceSessions bool
 }
 
-// usualIdle is the drain_idle that RebalanceSessions adds, as in a preset.
+// usualIdle is the drain_idle that RebalanceSessions adds. imap has it by default.
 const usualIdle = 30 * time.Second
 
 // sharesTask reports whether a service of a node belongs in a shared pool. A node with its own store must
@@ -57,7 +57,7 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 		for _, store := range slices.Sorted(maps.Keys(byStore)) {
 			ids := byStore[store]
 			pool := background.Pool(task, len(ids))
-			pool.Name = unusedName(pool.GetName(), pools)
+			pool.Name = topology.UnusedPoolName(pool.GetName(), pools)
 			if len(ids) < listing { // otherwise a new node needs no entry here
 				pool.Nodes = CompressIDs(ids)
 			}
@@ -71,7 +71,9 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 func (o Options) entry(name string, nodes []*v1.Node) *v1.Service {
 	traits := service.Of(name)
 	idles := traits.Long && !traits.Confirms
-	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool { return node.HasUsers(n, name) && usergroup.On(grouping(n)) })
+	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool {
+		return node.HasUsers(n, name) && usergroup.On(grouping(n)) || node.Claim(n, name).GetUserProxy()
+	})
 	switch {
 	case o.RebalanceSessions && idles && !traits.Web && !keepsUsers: // web services usually share their port
 		return &v1.Service{Name: name, DrainIdle: durationpb.New(cmp.Or(o.DrainIdle, usualIdle)), RebalanceSessions: true}
