@@ -59,7 +59,8 @@ three regions, which can run all services.`,
 			return err
 		}
 		warnOfUnusable(sh, on.Nodes)
-		on.Nodes, with.Current = planner.ForPresets(on.Nodes, current), current
+		with.Current = current
+		with, on.Nodes = planner.ForPresets(with, on.Nodes)
 		source, err := with.Source(args[0], on.Nodes, on.Origin == nodelist.Invented)
 		if err != nil {
 			return err

@@ -27,13 +27,9 @@ func CompareModels(c *whatif.Cluster, r *v1.CompareModelsRequest, figures map[st
 	if c.Topology != nil {
 		response.CurrentModel = topology.Model(c.Topology)
 	}
-	q := question{
-		cluster: c,
-		nodes:   ForPresets(c.Nodes, c.Written),
-		presets: topology.PresetOptions{Submission: r.GetSubmission(), Tasks: r.GetTasks(), RebalanceSessions: r.GetRebalanceSessions(), Current: c.Written},
-		load:    response.GetLoad(),
-		stop:    stop,
-	}
+	q := question{cluster: c, load: response.GetLoad(), stop: stop}
+	with := topology.PresetOptions{Submission: r.GetSubmission(), Tasks: r.GetTasks(), RebalanceSessions: r.GetRebalanceSessions(), Current: c.Written}
+	q.presets, q.nodes = ForPresets(with, c.Nodes)
 	for _, model := range topology.Models() {
 		if stop() {
 			break

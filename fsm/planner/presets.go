@@ -8,10 +8,14 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// ForPresets returns the nodes as a preset must see them. One whose mail receivers refuse cannot run smtp-outbound.
-func ForPresets(nodes []*v1.Node, current *v1.Topology) []*v1.Node {
-	senders := health.SendersOf(current, nodes)
-	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
+// ForPresets adds to the options of a preset what the nodes report, and returns the nodes as a preset must
+// see them. One whose mail receivers refuse cannot run smtp-outbound.
+func ForPresets(with topology.PresetOptions, nodes []*v1.Node) (topology.PresetOptions, []*v1.Node) {
+	for _, n := range nodes {
+		with.Users = max(with.Users, health.GroupingFor(n))
+	}
+	senders := health.SendersOf(with.Current, nodes)
+	return with, slice.Map(nodes, func(n *v1.Node) *v1.Node {
 		if senders.Refused(n) == nil {
 			return n
 		}

@@ -123,6 +123,8 @@ type PresetOptions struct {
 	// Current is the cluster's topology as it was written, or nil. The preset keeps all of it that
 	// the model does not decide.
 	Current *v1.Topology
+	// Users is the key `users` for the pools of imap, unless the current topology has one.
+	Users v1.Grouping
 }
 
 // extend returns the pools with the added services.
@@ -176,7 +178,7 @@ func (o PresetOptions) preset(model string, nodes []*v1.Node) (preset, error) {
 	for _, main := range mainServices {
 		addBeside(pools, main, further.beside[main]...)
 	}
-	keepUsers(pools, o.Current)
+	o.addUsers(pools)
 	addSpread(pools, divided)
 
 	t.Pools = slices.Concat(pools, o.taskPools(nodes))

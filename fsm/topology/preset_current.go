@@ -108,12 +108,11 @@ func addBeside(pools []*v1.Pool, main string, names ...string) {
 	}
 }
 
-// keepUsers gives the pools with imap the key `users` that imap has now.
-func keepUsers(pools []*v1.Pool, current *v1.Topology) {
-	for _, was := range poolsWith(current.GetPools(), "imap") {
-		for _, p := range poolsWith(pools, "imap") {
-			p.Users = cmp.Or(p.GetUsers(), was.GetUsers())
-		}
+// addUsers gives the pools with imap the key `users` that imap has now, or else that of the options.
+func (o PresetOptions) addUsers(pools []*v1.Pool) {
+	users := cmp.Or(slice.Map(poolsWith(o.Current.GetPools(), "imap"), (*v1.Pool).GetUsers)...)
+	for _, p := range poolsWith(pools, "imap") {
+		p.Users = cmp.Or(users, o.Users)
 	}
 }
 

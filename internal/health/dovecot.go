@@ -51,3 +51,18 @@ func Groupings(nodes []*v1.Node) map[string]v1.Grouping {
 	maps.DeleteFunc(all, func(_ string, by v1.Grouping) bool { return !usergroup.On(by) })
 	return all
 }
+
+// GroupingFor returns the value of `users` for the Dovecot of a node. It is unspecified until the Dovecot has
+// its guard, and behind the operator's own proxy.
+func GroupingFor(n *v1.Node) v1.Grouping {
+	report := node.Users(n)
+	switch guard := report.GetGuard(); {
+	case usergroup.On(report.GetGrouping()):
+		return report.GetGrouping()
+	case !guard.GetProven() || guard.GetFault() != "" || HasUserProxy(n, report.GetStore()):
+		return v1.Grouping_GROUPING_UNSPECIFIED
+	case guard.GetSharesMailboxes():
+		return v1.Grouping_GROUPING_BY_DOMAIN
+	}
+	return v1.Grouping_GROUPING_BY_NAME
+}

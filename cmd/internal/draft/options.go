@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/mail/service"
 	"roster/internal/node"
@@ -72,7 +73,7 @@ func (o Options) entry(name string, nodes []*v1.Node) *v1.Service {
 	traits := service.Of(name)
 	idles := traits.Long && !traits.Confirms
 	keepsUsers := slices.ContainsFunc(nodes, func(n *v1.Node) bool {
-		return node.HasUsers(n, name) && usergroup.On(grouping(n)) || node.Claim(n, name).GetUserProxy()
+		return node.HasUsers(n, name) && usergroup.On(health.GroupingFor(n)) || node.Claim(n, name).GetUserProxy()
 	})
 	switch {
 	case o.RebalanceSessions && idles && !traits.Web && !keepsUsers: // web services usually share their port
