@@ -53,7 +53,9 @@ func prepare(t *testing.T) string {
 		cp .ssh/id_ed25519.pub .ssh/authorized_keys
 		echo StrictHostKeyChecking accept-new >.ssh/config
 		openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail.example.org -addext subjectAltName=DNS:mail.example.org -keyout tls.key -out tls.crt
-		cp tls.crt /usr/local/share/ca-certificates; update-ca-certificates
+		openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=store.example.org -addext subjectAltName=DNS:store.example.org \
+			-addext basicConstraints=critical,CA:FALSE -keyout store.key -out store.crt
+		cp tls.crt store.crt /usr/local/share/ca-certificates; update-ca-certificates
 		rm /etc/resolv.conf; touch /etc/resolv.conf`)
 
 	run("env", "VERSION=1.0.0", "DIST="+dir, "ARCHS="+runtime.GOARCH, "FORMATS=deb", "../../scripts/packages/build.sh")

@@ -110,11 +110,11 @@ var guides = map[string]guide{
 	}},
 	"Dovecot":  inSection(dovecot, "", "dovecot", 2, "143", "993", "110", "995"),
 	"Cyrus":    inSection(otherDaemon, "Cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
-	"Apache":   inSection(otherDaemon, "Apache", "apache2", 1, "80"),
-	"Radicale": inSection(otherDaemon, "Radicale", "radicale", 1, "5232"),
+	"Apache":   inSection(otherDaemon, "Apache", "apache2", 1, "443").finally(davNeedsALogin("443", "/dav/")),
+	"Radicale": inSection(otherDaemon, "Radicale", "radicale", 1, "5232").finally(davNeedsALogin("5232", "/ann/")),
 	"Other":    inSection(otherDaemon, "A daemon without", "exim4", 1, "25"),
 	"Postfix": preset([]step{{page: postfix, section: "Install"}, {page: postfix, section: "Submission"}},
-		step{page: postfix, section: "The entry"}, "postfix@-", 4, "25", "587"),
+		step{page: postfix, section: "The entry"}, "postfix@-", 4, "25", "587").finally((*site).submissionNeedsALogin),
 	"Adopting":    adopting,
 	"Running":     dovecotAndPostfix,
 	"Pasted":      pasted,
@@ -128,6 +128,14 @@ var guides = map[string]guide{
 
 func (g guide) and(more ...step) guide {
 	g.steps = slices.Concat(g.steps, more)
+	return g
+}
+
+// finally adds a check after the last step.
+func (g guide) finally(check func(*site)) guide {
+	last := &g.steps[len(g.steps)-1]
+	before := last.then
+	last.then = func(s *site) { before(s); check(s) }
 	return g
 }
 
@@ -170,9 +178,7 @@ func (s *site) activateOwnNodes() {
 func stalwartGuide() guide {
 	g := guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}}.and(
 		installPackage, firstMember, moreMembers,
-		step{page: stalwart, section: "1.", then: func(s *site) {
-			s.sh("store", "psql -c 'SELECT 1' postgresql://stalwart:"+password+"@10.0.0.10/stalwart; redis-cli -h 10.0.0.10 ping", "")
-		}},
+		step{page: stalwart, section: "1.", then: (*site).storeNeedsALogin},
 		step{page: stalwart, section: "2."},
 		step{page: stalwart, section: "3."},
 		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},

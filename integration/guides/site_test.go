@@ -163,7 +163,7 @@ func (s *site) typed(host, text string) string {
 	return strings.NewReplacer(slices.Concat(s.changes, []string{
 		"agent join TOKEN", "agent join " + s.tokens["agent"], "roster join TOKEN", "roster join " + s.tokens["member"], "TOKEN", s.tokens["viewer"],
 		"--bake 5m", "--bake 1s", "-u boss@example.org ", "-u boss@example.org:" + password + " ", "-u admin ", "-u admin:" + password + " ",
-		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
+		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "REDIS-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 }
 
