@@ -52,7 +52,10 @@ func Plan(ctx context.Context, path string, balancers []string) (plan setup.Plan
 	}
 	if !proto.Equal(next, file.Content) {
 		plan.Add("Write the balancers and the new ports into "+path+". A running agent reads that file again.", func(context.Context) error {
-			return errors.Join(file.Replace(next), reloadAgent(resolved.Dir))
+			if err := file.Replace(next); err != nil {
+				return err
+			}
+			return reloadAgent(resolved.Dir)
 		})
 	}
 	return plan, nil

@@ -77,7 +77,7 @@ func (h *headerSetup) run(ctx context.Context) error {
 	if steps == 0 {
 		return h.sh.printResult(&filev1.WrittenFiles{}, "No Postfix, Dovecot or Stalwart of this host lacks the PROXY header. Nothing was changed.")
 	}
-	return h.sh.printResult(&filev1.WrittenFiles{Files: []string{h.path}}, "The balancers can send the PROXY header to this node.")
+	return h.sh.printResult(&filev1.WrittenFiles{Files: []string{h.path}}, "All changes are made. `roster status` shows whether a balancer still lacks the header here.")
 }
 
 // offerHeader sets up the PROXY header on a node that has just joined, if the operator agrees. Otherwise the join

@@ -112,5 +112,5 @@ func headerListener(settings *doveconf.Section, p mailserver.HeaderPort) (string
 			return text + "  }\n}\n", nil
 		}
 	}
-	return "", fmt.Errorf("Dovecot has no listener for %s at port %d\n  fix: correct the endpoint in the agent's config", p.For.GetService(), p.For.GetPort())
+	return "", fmt.Errorf("the config of Dovecot has no listener for %s at port %d\n  fix: correct the endpoint in the agent's config", p.For.GetService(), p.For.GetPort())
 }

@@ -92,7 +92,7 @@ func (f firewall) plan(ctx context.Context, ports []uint32, balancers []netip.Ad
 	}
 	rules := fmt.Sprintf(rulesFormat, strings.ReplaceAll(f.name, "-", "_"), numbers, admitted)
 	if _, err := hosttool.RunNft(ctx, []byte(rules), "--check", "-f", "-"); err != nil {
-		return nil, fmt.Errorf("Postfix needs a firewall rule for the ports with the header: %w", err)
+		return nil, fmt.Errorf("the ports with the header need a firewall rule: %w", err)
 	}
 	files := []setup.File{{Path: f.file, Text: rules}}
 	text := fmt.Sprintf("Admit only the balancers and this host to port %s, with the nftables rules in %s.", numbers, f.file)
