@@ -14,7 +14,7 @@ import (
 
 // HeaderOpener can open further ports, which take a PROXY header from the balancers.
 type HeaderOpener interface {
-	// PlanHeader changes nothing. Its result replaces all ports that an earlier one has opened.
+	// PlanHeader changes nothing. The wish also has the ports that an earlier one has opened.
 	PlanHeader(context.Context, HeaderWish) (HeaderChange, error)
 }
 

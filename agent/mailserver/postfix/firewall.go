@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -113,6 +114,15 @@ func (f firewall) plan(ctx context.Context, ports []uint32, balancers []netip.Ad
 			return errors.Join(formerunit.Systemctl(ctx, "daemon-reload"), formerunit.Systemctl(ctx, "enable", "--now", f.name+".service"))
 		})
 	}}}, nil
+}
+
+var guardedPorts = regexp.MustCompile(`dport \{ (.*) \}`)
+
+// has reports whether the saved rule is for a port.
+func (f firewall) has(port uint32) bool {
+	text, _ := os.ReadFile(f.file) // there may be none yet
+	found := guardedPorts.FindSubmatch(text)
+	return found != nil && slices.Contains(strings.Split(string(found[1]), ", "), fmt.Sprint(port))
 }
 
 func (f firewall) load(ctx context.Context) error {

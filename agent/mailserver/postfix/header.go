@@ -7,28 +7,18 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/postfix/postconf"
 	"roster/agent/mailserver/setup"
 	"roster/internal/diagnosis"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
-// The entries for the ports with the PROXY header stand between these lines of master.cf.
-const (
-	blockBegins = "# BEGIN roster agent proxy-header. That command replaces these entries.\n"
-	blockEnds   = "# END roster agent proxy-header\n"
-)
-
-var (
-	headerBlock = regexp.MustCompile(`(?s)` + regexp.QuoteMeta(blockBegins) + `.*?` + regexp.QuoteMeta(blockEnds))
-	entryPort   = regexp.MustCompile(`(?m)^(?:\S*:)?(\d+)\s+inet\s`)
-	// lockedCache matches a cache of postscreen that only one process can open.
-	lockedCache = regexp.MustCompile(`^(btree|hash|lmdb|dbm|sdbm):`)
-)
+// lockedCache matches a cache of postscreen that only one process can open.
+var lockedCache = regexp.MustCompile(`^(btree|hash|lmdb|dbm|sdbm):`)
 
 // PlanHeader implements mailserver.HeaderOpener. Each new port is a copy of the entry that it stands for.
 func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (change mailserver.HeaderChange, _ error) {
@@ -38,24 +28,28 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 	if err != nil {
 		return change, err
 	}
-	var entries []string
-	var ports []uint32
+	next, written := masterText(old), ""
+	// A port of an earlier plan keeps its rule for as long as Postfix opens it.
+	ports := slice.Filter(next.headerPorts(), s.firewall().has)
 	for _, p := range wish.Ports {
 		entry, err := s.headerEntry(ctx, p)
 		if err != nil {
 			return change, err
 		}
-		if !slices.Contains(entries, entry) {
-			entries, ports = append(entries, entry), append(ports, p.Number)
+		before := next
+		if next, err = next.with(entry); err != nil {
+			return change, err
+		}
+		if ports = append(ports, p.Number); next != before {
+			written += entry
 		}
 	}
 	if change.Guard, err = s.firewall().plan(ctx, ports, wish.Balancers, len(s.UnguardedPorts(ctx)) > 0); err != nil {
 		return change, err
 	}
-	block := blockBegins + strings.Join(entries, "") + blockEnds
-	if next := withBlock(string(old), block); next != string(old) {
-		change.Edits = []setup.Step{{Text: "Write into " + path + ":", Shows: block, Do: func(ctx context.Context) error {
-			return setup.WriteChecked([]setup.File{{Path: path, Text: next}}, func() error {
+	if written != "" {
+		change.Edits = []setup.Step{{Text: "Write into " + path + ":", Shows: written, Do: func(ctx context.Context) error {
+			return setup.WriteChecked([]setup.File{{Path: path, Text: string(next)}}, func() error {
 				_, err := s.conf().Services(ctx)
 				return err
 			})
@@ -68,14 +62,6 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 }
 
 func (s *Server) masterFile() string { return s.conf().Folder() + "/master.cf" }
-
-// withBlock returns the text of master.cf with a new block in place of the old one.
-func withBlock(text, block string) string {
-	if headerBlock.MatchString(text) {
-		return headerBlock.ReplaceAllLiteralString(text, block)
-	}
-	return strings.TrimRight(text, "\n") + "\n" + block
-}
 
 // headerEntry returns the lines of master.cf for one port with the header.
 func (s *Server) headerEntry(ctx context.Context, p mailserver.HeaderPort) (string, error) {
@@ -139,12 +125,13 @@ func sameEntry(a, b postconf.Service) bool {
 	return a.Program == b.Program && a.ProcessLimit == b.ProcessLimit && maps.Equal(own(a), own(b))
 }
 
-// headerPorts returns the ports that PlanHeader has written into master.cf.
+// headerPorts returns the ports that PlanHeader has written into master.cf for the daemon's endpoints.
 func (s *Server) headerPorts() (ports []uint32) {
 	text, _ := os.ReadFile(s.masterFile()) // the other questions to Postfix report the error
-	for _, found := range entryPort.FindAllSubmatch(headerBlock.Find(text), -1) {
-		if port, err := strconv.ParseUint(string(found[1]), 10, 16); err == nil {
-			ports = append(ports, uint32(port))
+	all := masterText(text).headerPorts()
+	for _, e := range s.daemon.Spec.Endpoints(nil) {
+		if number := mailserver.HeaderPortFor(e.GetPort()); e.GetProxyProtocol() == 0 && slices.Contains(all, number) {
+			ports = append(ports, number)
 		}
 	}
 	slices.Sort(ports)
