@@ -32,7 +32,7 @@ type ownHome struct{ *testing.M }
 func (m ownHome) Run() int {
 	dir, err := os.MkdirTemp("", "roster-config")
 	must(err)
-	defer os.RemoveAll(dir)
+	defer func() { must(os.RemoveAll(dir)) }()
 	must(os.Setenv("XDG_CONFIG_HOME", dir))
 	return m.M.Run()
 }
