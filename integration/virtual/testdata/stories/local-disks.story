@@ -16,5 +16,5 @@ pools:
   - {name: b, services: [imap], where: {store: b}, all: true}
   - {name: c, services: [imap], where: {store: c}, all: true}
 services: [{name: imap, drain_timeout: 2s}]
-policy: {max_moving: 100%}
+policy: {max_moving: 100%, drain_delay: 5s}
 dns: {zone: cluster.test, ttl: 2s}
