@@ -72,11 +72,14 @@ func TestEachFlippedBitOfAMemberFileIsNoticedOrChangesNothing(t *testing.T) {
 	file := filepath.Join(dir, identityName)
 	text, err := os.ReadFile(file)
 	must(t, err)
+	// The checksum cannot cover a new key, or 0.5.0 would refuse the file. Without this one, status may only page.
+	withoutConsent := intact
+	withoutConsent.NoCertificates = false
 	for i := range 8 * len(text) {
 		flipped := bytes.Clone(text)
 		flipped[i/8] ^= 1 << (i % 8)
 		must(t, os.WriteFile(file, flipped, 0o600))
-		if got, err := Load(dir); err == nil && got != intact {
+		if got, err := Load(dir); err == nil && got != intact && got != withoutConsent {
 			t.Errorf("bit %d of byte %d: %+v", i%8, i/8, got)
 		}
 	}
