@@ -1,6 +1,6 @@
 # Two hosts die together. Each period begins with a host's last heartbeat, so the first one ends before they died.
 breaks incidents/too-early/all-fail
-cluster imap webdav latency=20ms round-trip=200 seed=130 users=fence
+cluster imap webdav latency=20ms round-trip=200 seed=1 users=fence
 host mail-1 region=c store=a zone=c1
 host mail-2 region=a store=a zone=a2
 host mail-3 region=b store=a zone=b1
