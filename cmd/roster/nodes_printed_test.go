@@ -27,7 +27,7 @@ func TestTheOutputOfNodeListGivesTheAnswersOfItsCluster(t *testing.T) {
 			return diff == ""
 		}, func() { t.Logf("%s: -live +offline\n%s", format, diff) })
 
-		preset, err := verb(t, "topology", "preset", "paired", "--nodes", nodes)
+		preset, err := verb(t, "topology", "preset", "paired", "--nodes", nodes, "--from", current)
 		if live := c.ok("topology", "preset", "paired"); err != nil || preset != live {
 			t.Errorf("%s: the preset is\n%s%v\nand that of the cluster\n%s", format, preset, err, live)
 		}

@@ -67,8 +67,8 @@ func TestACheckFailsAsApplyDoes(t *testing.T) {
 	c := startDevCluster(t)
 	const tooLarge = "name: mail\npools: [{name: a, services: [imap], count: 9}]\n"
 	for _, row := range []struct{ file, flags, reason, needs string }{
-		{tooLarge, "", "SHORTAGE", "allow_shortage,allow_stop"},
-		{tooLarge, "--allow-shortage", "NEEDS_ALLOW_STOP", "allow_stop"},
+		{tooLarge, "", "SHORTAGE", "allow_shortage,allow_end"},
+		{tooLarge, "--allow-shortage --allow-stop", "NEEDS_ALLOW_END", "allow_end"},
 		{twoPools + "survives: {zones: 1}\n", "--allow-stop --allow-shortage", "SURVIVES", ""},
 		{twoPools + "pols: []\n", "", "BAD_TOPOLOGY", ""},
 	} {
@@ -89,7 +89,7 @@ func TestACheckFailsAsApplyDoes(t *testing.T) {
 		t.Error(diff)
 	}
 
-	allowed := []string{"--allow-shortage", "--allow-stop", "-f", c.file(tooLarge)}
+	allowed := []string{"--allow-shortage", "--allow-end", "jmap", "-f", c.file(tooLarge)}
 	c.ok(append([]string{"topology", "plan", "--check"}, allowed...)...)
 	c.ok(append([]string{"topology", "apply", "--yes"}, allowed...)...)
 }

@@ -53,7 +53,6 @@ With --load, the command takes the highest load of each service from a file.
 		ValidArgs: topology.Models(),
 	}
 	addPresetFlags(cmd, &input, &with)
-	input.addFromFlag(cmd)
 	cmd.Flags().StringVar(&load, "load", "", "CSV or JSON `file` with recorded load; - reads standard input (default: the cluster's current load)")
 	must(cmd.MarkFlagFilename("load", "csv", "json"))
 	addStaleFlag(cmd, &request.Stale)
@@ -94,7 +93,7 @@ With --load, the command takes the highest load of each service from a file.
 
 // The commands that a comparison ends with repeat these flags, if they were given.
 var (
-	presetFlags  = []string{"nodes", "submission", "tasks", "rebalance-sessions"}
+	presetFlags  = []string{"nodes", "from", "submission", "tasks", "rebalance-sessions"}
 	clusterFlags = []string{"context", "member", "ca", "cert", "key", "cluster-id"}
 )
 

@@ -86,6 +86,7 @@ func addPresetFlags(cmd *cobra.Command, input *offlineFlags, with *topology.Pres
 	cmd.Flags().BoolVar(&with.Submission, "submission", false, "add submission to the pools that have smtp-outbound")
 	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add pools for Stalwart's background tasks: housekeeping, indexing and push")
 	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false, "let Roster end idle imap sessions on busy nodes, so that their clients move to other nodes")
+	input.addFromFlag(cmd)
 	must(cmd.MarkFlagFilename("nodes", "yaml", "yml", "json"))
 }
 
@@ -104,12 +105,16 @@ func withoutNodesFlag(err error) error {
 		"To do without one, add a number, such as --nodes 10, or a file that lists the nodes", err)
 }
 
-// presetInput returns the nodes of --nodes. Without that flag, it returns the cluster's nodes and its topology,
-// which is nil if there is none yet.
+// presetInput returns the nodes of --nodes and the topology of --from, or else those of the cluster.
+// The topology may be nil.
 func presetInput(sh *shell, cmd *cobra.Command, input *offlineFlags) (nodelist.List, *v1.Topology, error) {
 	if input.enabled(cmd) {
 		listed, err := readNodes(sh.in, input.nodes)
-		return listed, nil, err
+		if err != nil {
+			return nodelist.List{}, nil, err
+		}
+		from, _, err := sh.readTopology(input.from)
+		return listed, from.GetTopology(), err
 	}
 	link, err := sh.connect.Open()
 	if err != nil {
