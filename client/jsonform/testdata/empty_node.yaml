@@ -10,6 +10,7 @@ state: unspecified
 state_change_time: null
 assignments: []
 generation: 0
+settings_changes: 0
 reports: []
 reported_generation: 0
 agent_version: ""

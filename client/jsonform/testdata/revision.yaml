@@ -70,3 +70,4 @@ actor: roster://c/admin/alice
 create_time: "2030-01-02T03:04:05.06Z"
 index: 12
 rollback_of: 0
+schema: 0
