@@ -6,6 +6,7 @@ package render
 import (
 	"bytes"
 	"embed"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -54,6 +55,8 @@ type Options struct {
 	last lastFile
 	// lastPorts has the ports in Last, by the name of a backend.
 	lastPorts map[string]uint16
+	// headerless has the names of the backends to which an operator's template sends no PROXY header.
+	headerless map[string]bool
 	// outcomes has the results of Renderer.Trials, by address. It is nil if nothing is tried.
 	outcomes map[string]outcome
 }
@@ -187,7 +190,11 @@ func Template(path string, file []byte) (Format, error) {
 func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	can := abilities{anyHeader: true, own: true}
 	o.last = readOwnFile(o.Last)
+	o.headerless = headerlessBackends(t, in, o, can)
 	config, text, err := execute(t, in, o, can)
+	if errors.Is(err, ErrUnsafe) && slices.ContainsFunc(config.Notes, func(n Note) bool { return n.Kind == WrongHeader }) {
+		return File{}, fmt.Errorf("%w\n  fix: if the nodes have a port for the header, %s", err, sendHeader)
+	}
 	if err != nil {
 		return File{}, err
 	}

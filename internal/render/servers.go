@@ -88,11 +88,16 @@ func (c *Config) addServers(b *Backend, o Options, can abilities) {
 		if !isInUse(s) {
 			noted = &Config{unknown: c.unknown}
 		}
-		if endpoints := noted.endpointsOf(s, b, can); len(endpoints) > 0 {
+		endpoints := noted.endpointsOf(s, b, can)
+		if o.headerless[b.Name] {
+			endpoints = withoutHeader(endpoints)
+		}
+		if len(endpoints) > 0 {
 			all = append(all, choice{from: s, offers: slice.Map(endpoints, func(e *v1.Endpoint) offer { return j.offerOf(s, e) })})
 		}
 	}
 	all = c.choose(j, all)
+	c.noteIgnoredHeader(b, o)
 	// After the drain of its last node, a backend keeps its port. The other nodes get no clients.
 	if inUse := slice.Filter(all, func(node choice) bool { return isInUse(node.from) }); len(inUse) > 0 {
 		all = inUse

@@ -1,0 +1,59 @@
+package render
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	v1 "roster/proto/roster/v1"
+)
+
+// eachServer returns a template that writes a line for each server with clients.
+func eachServer(t *testing.T, line string) Format {
+	format, err := Template("own", []byte("{{range $b := .Backends}}{{range .Servers}}{{if .Clients}}"+line+"\n{{end}}{{end}}{{end}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return format
+}
+
+func trustingBalancer(n *v1.Node) *v1.Node {
+	trusting(n, "10.0.0.0/24").Daemons[0].Trust.Lists[0].HasBalancer = true
+	return n
+}
+
+func TestATemplateGetsAPortWithTheHeaderOnlyIfItSendsThat(t *testing.T) {
+	const address, either = "{{.Address}}", "{{.Address}}{{if .Proxy}} header{{end}}"
+	safe, open := mx(1, mxWithHeader), trustingBalancer(mx(1, mxWithHeader))
+	both := mx(1, mxWithHeader, "imap:993+tls", "imap:20993+tls+v2")
+	for name, c := range map[string]struct {
+		line, last  string
+		node        *v1.Node
+		want, risks string
+	}{
+		"a first file":             {address, "", safe, "10.0.0.2:25\n", ""},
+		"new ports":                {address, "10.0.0.2:993\n10.0.0.2:25\n", both, "10.0.0.2:993\n10.0.0.2:25\n", ""},
+		"a trusted balancer":       {address, "10.0.0.2:25\n", open, "10.0.0.2:25\n", "trusted mail-1"},
+		"host and port apart":      {"{{.Host}} {{.Port}}", "10.0.0.2 25\n", open, "10.0.0.2 25\n", "trusted mail-1"},
+		"it reads .Proxy":          {either, "10.0.0.2:25\n", open, "10.0.0.2:20025 header\n", ""},
+		"it reads one version":     {"{{.Address}}{{if eq .Proxy 2}} v2{{end}}", "", both, "10.0.0.2:20993 v2\n10.0.0.2:25\n", ""},
+		"it always sends it":       {address + " header", "10.0.0.2:20025 header\n", open, "10.0.0.2:20025 header\n", ""},
+		"the same, at a failover":  {"25 " + address, "25 10.0.0.3:20025\n", safe, "25 10.0.0.2:20025\n", ""},
+		"its own port is the same": {"20025 " + address, "20025 10.0.0.2:25\n", safe, "20025 10.0.0.2:25\n", ""},
+		"it writes no port":        {"{{.Host}}", "", open, "10.0.0.2\n", ""},
+		"there is no other port":   {address, "", nodeOf(1, "", mxWithHeader), "10.0.0.2:20025\n", ""},
+	} {
+		format, last := eachServer(t, c.line), []byte(c.last)
+		for range 2 {
+			file, err := format(inputOf(c.node), Options{Last: last})
+			namesFix := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == WrongHeader })
+			if err != nil || string(file.Text) != c.want || risksOf(file) != c.risks || namesFix != (c.risks != "") {
+				t.Errorf("%s: %q with %v, want %q with %q; %v", name, file.Text, file.Notes, c.want, c.risks, err)
+			}
+			last = file.Text
+		}
+	}
+	if file, err := eachServer(t, address)(inputOf(open), Options{}); !errors.Is(err, ErrUnsafe) {
+		t.Errorf("a first file for a port that trusts the balancer is %q: %v", file.Text, err)
+	}
+}
