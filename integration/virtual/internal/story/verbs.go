@@ -14,7 +14,6 @@ const (
 	CutMember   Verb = "cut-member"
 	JumpClock   Verb = "jump-clock"
 	PowerOff    Verb = "power-off"
-	ShutDown    Verb = "shut-down"
 	KillHost    Verb = "kill-host"
 	KillAgent   Verb = "kill-agent"
 	FreezeHost  Verb = "freeze-host"
@@ -61,9 +60,10 @@ const (
 	Retry      Verb = "retry"
 	Wait       Verb = "wait"
 	OldAgent   Verb = "old-agent"
+	ShutDown   Verb = "shut-down"
 )
 
-var storyVerbs = []Verb{Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent}
+var storyVerbs = []Verb{ShutDown, Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent}
 
 // Steps for a cluster with long sessions. They are in no pair.
 const (

@@ -1,5 +1,5 @@
 # An accepted outage is aborted before the balancers have seen its drain.
-cluster imap smtp-inbound housekeeping round-trip=200 seed=15 users=fence writes=yes
+cluster imap smtp-inbound housekeeping round-trip=200 seed=13 users=fence writes=yes
 host mail-1 member=m1 region=c store=a zone=c1
 host mail-2 member=m3 region=a store=b zone=a1
 host mail-3 member=m2 region=c store=a zone=c1
