@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 
+	"roster/fsm/eligible"
 	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
@@ -43,8 +44,14 @@ func (t *sources) hasServed(g health.Group) bool {
 			return true
 		}
 	}
+	// A drained node no longer shows what it served, but only the nodes of a pool had its services.
+	wasInAPool := func(n *v1.Node) bool {
+		return isDrained(n) && slices.ContainsFunc(t.f.traffic.Topology.GetPools(), func(p *v1.Pool) bool {
+			return slices.Contains(p.GetServices(), g.Service) && eligible.Selects(p)(n)
+		})
+	}
 	return slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool {
 		hasEndedItsStart := node.StillRuns(n, g.Service) && !health.Of(n, g.Service).Sick
-		return g.MayBeOn(n) && (node.WasReady(n, g.Service) || hasEndedItsStart || isDrained(n))
+		return g.MayBeOn(n) && (node.WasReady(n, g.Service) || hasEndedItsStart || wasInAPool(n))
 	})
 }
