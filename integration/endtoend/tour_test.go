@@ -146,8 +146,8 @@ func TestInTheTourMailGoesThroughAfterANodeBreaks(t *testing.T) {
 	followTour(t, commands, effects{
 		"dev break node-1":  servedWithout("imap", "node-1"),
 		"dev fix node-1":    settledWith("imap", 2),
-		"dev kill node-6":   servedWithout("webdav", "node-5", "node-6"),
-		"dev revive node-6": settledWith("webdav", 2),
+		"dev kill node-9":   servedWithout("webdav", "node-5", "node-9"),
+		"dev revive node-9": settledWith("webdav", 2),
 	})
 }
 
