@@ -45,7 +45,7 @@ func newScriptedHost(t *testing.T, driver, check string) scriptedHost {
 		t.Fatal(err)
 	}
 	d := &filev1.DaemonConfig{
-		Name: "imap", Driver: driver, ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Services: []*filev1.ServiceConfig{{Name: "imap"}},
+		Name: "imap", Driver: driver, Storage: "db", ChangeMode: v1.ChangeMode_CHANGE_MODE_RESTART, Services: []*filev1.ServiceConfig{{Name: "imap"}},
 		Check: &filev1.CheckConfig{Command: []string{h.init, "check", check}},
 	}
 	switch driver {

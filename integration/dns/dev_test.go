@@ -40,7 +40,7 @@ func TestTheCommandsForDNSWorkWithATestCluster(t *testing.T) {
 		}
 	}
 	longer := c.File("longer.yaml", strings.Replace(c.CLI("topology", "get").OK(t).Stdout, "ttl: 2s", "ttl: 1m", 1))
-	if plan := c.CLI("topology", "plan", "-f", longer); !strings.Contains(plan.Stdout, "dns.ttl") || !strings.Contains(plan.Stdout, "drain_delay") {
-		t.Error(plan)
+	if plan := c.CLI("topology", "plan", "-f", longer); !strings.Contains(plan.Stdout, "dns.ttl") || strings.Contains(plan.Stdout, "drain_delay") {
+		t.Errorf("the default drain_delay does not follow the TTL: %s", plan)
 	}
 }

@@ -171,7 +171,7 @@ func (s *mailSite) begin(model string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	preset.Services[0] = &v1.Service{Name: "imap", DrainTimeout: durationpb.New(drainTimeout)}
+	preset.Services = slices.Insert(preset.Services, 0, &v1.Service{Name: "imap", DrainTimeout: durationpb.New(drainTimeout)})
 	preset.Policy = &v1.Policy{MaxMoving: &v1.Percent{Value: 50}, DrainDelay: durationpb.New(drainDelay)}
 	if s.adjust != nil {
 		s.adjust(preset)

@@ -36,6 +36,7 @@ func (s *fixture) withTLS(dir string) func(imap, smtp *filev1.DaemonConfig) {
 		must(s.t, exec.Command("postconf", "-c", smtp.GetProcess().GetEnv()["MAIL_CONFIG"],
 			"smtpd_tls_security_level=may", "smtpd_tls_chain_files="+key+","+certificate).Run())
 		smtp.Name, smtp.Preset = "postfix", "postfix"
+		imap.UserProxy = true // a shared store needs this without `users`
 		for _, d := range []*filev1.DaemonConfig{imap, smtp} {
 			d.Services[0].Endpoints[0].Tls = v1.Tls_TLS_STARTTLS
 		}

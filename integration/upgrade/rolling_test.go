@@ -36,8 +36,9 @@ pools:
   - {name: mx, services: [smtp-inbound], count: 1, shared: true}
 services:
   - {name: imap, drain_idle: 10s}
-dns: {zone: cluster.example.org, name_servers: [ns1.example.org]}
-`
+` + zone
+
+const zone = "dns: {zone: cluster.example.org, name_servers: [ns1.example.org]}\n"
 
 // The command line and the agent of mail-1 are always those of the release.
 func TestTheLastReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
@@ -113,7 +114,7 @@ func TestTheLastReleaseIsUpgradedUnderLoadAndCanComeBack(t *testing.T) {
 		t.Errorf("the upgrade has started %d services", now-starts)
 	}
 	// An old and a new agent both follow the upgraded members.
-	c.CLI("topology", "apply", "--yes", "-f", c.File("second.yaml", fmt.Sprintf(topology, "second", 2))).OK(t)
+	c.CLI("topology", "apply", "--yes", "-f", c.File("second.yaml", fmt.Sprintf(topology, "second", 2)+zone)).OK(t)
 	c.Settled(bound, "second")
 	check("after a change", fsm.Schema)
 
