@@ -27,7 +27,7 @@ func TestTheCheckSendsARefusedPasswordAgain(t *testing.T) {
 	if err := os.WriteFile(c.GetPasswordFile(), []byte("wrong"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := Around(nil, daemon.Spec{}, c, true)
+	f, err := Around(nil, daemon.Spec{Dir: t.TempDir()}, c, true)
 	if err != nil {
 		t.Fatal(err)
 	}
