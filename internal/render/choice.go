@@ -1,10 +1,8 @@
 package render
 
 import (
-	"cmp"
 	"slices"
 
-	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -35,12 +33,10 @@ func (c *Config) choose(j judge, all []choice) []choice {
 		c.wantHandshakes(j, all)
 		c.moveAfterTrials(j, all)
 	}
-	shareName(j, all)
 	if !j.can.anyHeader {
 		stayAlike(all, kept)
-		shareName(j, all) // some nodes may have other endpoints now
-		keepNameOfRequests(j, all)
 	}
+	shareName(j, all)
 	return slices.DeleteFunc(all, func(node choice) bool { return !j.b.admit(node, kept) })
 }
 
@@ -51,12 +47,6 @@ func (n choice) listed() (_ offer, has bool) {
 		return offer{}, false
 	}
 	return n.offers[i], true
-}
-
-// wasServed reports whether the last file has the node.
-func (n choice) wasServed() bool {
-	_, has := n.listed()
-	return has
 }
 
 // wantHandshakes asks for a trial of the TLS endpoints to which the balancer sends requests, or should.
@@ -118,54 +108,32 @@ type beginning struct {
 
 func (s Server) beginning() beginning { return beginning{s.Proxy, s.TLS} }
 
-// stayAlike is for a balancer that begins and verifies all connections of a backend in the same way. While nodes
-// get better endpoints or certificates one by one, all of them stay at the old endpoints.
+// stayAlike is for a balancer that begins all connections of a backend in the same way. While nodes get better
+// endpoints one by one, all of them stay at the old ones.
 func stayAlike(all []choice, kept keptRisks) {
-	served := slice.Filter(all, choice.wasServed)
-	if len(served) == 0 || areAlike(all, kept) {
-		return
-	}
-	was := lastBeginning(served)
-	fits := func(one offer) bool {
-		_, refused := kept.refuses(one)
-		return !refused && one.beginning() == was
-	}
-	cannotStay := func(node choice) bool { return !slices.ContainsFunc(node.offers, fits) }
-	if slices.ContainsFunc(served, cannotStay) || slices.ContainsFunc(all, cannotStay) && areAlike(served, kept) {
-		return
-	}
-	isForProofs := proofsDiffer(all)
-	for i, node := range all {
-		if fits(node.chosen) || cannotStay(node) {
-			continue
-		}
-		all[i].chosen = node.offers[slices.IndexFunc(node.offers, fits)]
-		if isForProofs {
-			all[i].obstacle = cmp.Or(node.obstacle, needsOneProof)
-		}
-	}
-}
-
-// areAlike reports whether such a balancer can use the chosen endpoints of all these nodes together.
-func areAlike(all []choice, kept keptRisks) bool {
 	differs := func(node choice) bool {
 		_, refused := kept.refuses(node.chosen)
 		return refused || node.chosen.beginning() != all[0].chosen.beginning()
 	}
-	return !slices.ContainsFunc(all, differs) && !proofsDiffer(all)
-}
-
-// lastBeginning returns how the last file began the connections to some nodes. It may also have another endpoint
-// of a node, for another web service.
-func lastBeginning(served []choice) beginning {
-	for _, one := range served[0].offers {
-		isListed := func(other offer) bool { return other.listed && other.beginning() == one.beginning() }
-		if !slices.ContainsFunc(served, func(node choice) bool { return !slices.ContainsFunc(node.offers, isListed) }) {
-			return one.beginning()
+	first := slices.IndexFunc(all, func(node choice) bool { _, has := node.listed(); return has })
+	if first < 0 || !slices.ContainsFunc(all, differs) {
+		return
+	}
+	was, _ := all[first].listed()
+	fits := func(one offer) bool {
+		_, refused := kept.refuses(one)
+		return !refused && one.beginning() == was.beginning()
+	}
+	for _, node := range all {
+		if !slices.ContainsFunc(node.offers, fits) {
+			return
 		}
 	}
-	was, _ := served[0].listed()
-	return was.beginning()
+	for i, node := range all {
+		if !fits(node.chosen) {
+			all[i].chosen = node.offers[slices.IndexFunc(node.offers, fits)]
+		}
+	}
 }
 
 // admit notes the risk of a choice, and reports whether the backend may use it.

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"roster/internal/slice"
 	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
 )
@@ -101,50 +100,14 @@ func shareName(j judge, all []choice) {
 	}
 }
 
-const needsOneProof = "nginx needs the same name, or the same self-signed certificate, on all nodes"
-
-// wayToVerify is equal for the servers that nginx can verify together.
-func (s Server) wayToVerify() string { return s.CAFile + " " + s.TLSName }
-
-// proofsDiffer reports whether the chosen endpoints with TLS need more than one way to verify them.
-func proofsDiffer(all []choice) bool {
-	ways := make(map[string]bool)
-	for _, node := range all {
-		if node.chosen.TLS {
-			ways[node.chosen.wayToVerify()] = true
-		}
-	}
-	return len(ways) > 1
-}
-
-// keepNameOfRequests is for a last file that verifies its nodes by the name in each request, as 0.5.0 did. That
-// stays while the trials find different names, since one of these would leave out the other nodes.
-func keepNameOfRequests(j judge, all []choice) {
-	served := slice.Filter(all, choice.wasServed)
-	hadAnotherWay := func(node choice) bool {
-		was, listed := j.last.find(node.chosen.Node, node.chosen.endpoint)
-		return !listed || !was.tls || was.proof != proof{}
-	}
-	hasAuthority := func(node choice) bool { return !node.chosen.Pinned }
-	if !proofsDiffer(served) || slices.ContainsFunc(served, hadAnotherWay) || !slices.ContainsFunc(served, hasAuthority) {
-		return
-	}
-	for i, node := range all {
-		if node.chosen.TLS && (node.wasServed() || hasAuthority(node)) {
-			all[i].chosen.setProof(proof{}, j.o)
-		}
-	}
-	nodes := slice.Map(served, func(node choice) string { return node.chosen.Node })
-	j.b.findings = append(j.b.findings, finding{hazard: hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, needsOneProof}, nodes: nodes})
-}
-
 // keepUsualProof is for a balancer that verifies all servers of a backend in the same way. It leaves out the others.
 func (b *Backend) keepUsualProof() {
-	way := Server.wayToVerify
+	const why = "nginx needs the same name, or the same self-signed certificate, on all nodes"
+	way := func(s Server) string { return s.CAFile + " " + s.TLSName }
 	kept := usual(b.Servers, way)
 	b.Servers = slices.DeleteFunc(b.Servers, func(s Server) bool {
 		if way(s) != kept {
-			b.findings = append(b.findings, finding{hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, needsOneProof}, true, []string{s.Node}})
+			b.findings = append(b.findings, finding{hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, why}, true, []string{s.Node}})
 		}
 		return way(s) != kept
 	})

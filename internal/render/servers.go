@@ -43,8 +43,6 @@ type Server struct {
 	Pinned          bool
 
 	proof proof
-	// wasServed is true if the last file has its node.
-	wasServed bool
 }
 
 // endpointKind says which endpoints a backend takes.
@@ -102,10 +100,7 @@ func (c *Config) addServers(b *Backend, o Options, can abilities) {
 	if inUse := slice.Filter(all, func(node choice) bool { return isInUse(node.from) }); len(inUse) > 0 {
 		all = inUse
 	}
-	b.Servers = slice.Map(all, func(node choice) Server {
-		node.chosen.wasServed = node.wasServed()
-		return node.chosen.Server
-	})
+	b.Servers = slice.Map(all, func(node choice) Server { return node.chosen.Server })
 	b.Paths = pathsOf(all)
 	if b.Service == service.Exchange {
 		b.Paths = exchangePaths()
@@ -190,11 +185,8 @@ func (c *Config) keepUsualHeader(b *Backend) {
 }
 
 // usual returns the value that most servers with clients have. In a tie, the other servers count,
-// and then the lowest value wins. New nodes have no vote while a node of the last file gets clients.
+// and then the lowest value wins.
 func usual[T cmp.Ordered](servers []Server, value func(Server) T) T {
-	if slices.ContainsFunc(servers, func(s Server) bool { return s.wasServed && s.GetsClients }) {
-		servers = slice.Filter(servers, func(s Server) bool { return s.wasServed })
-	}
 	votes := make(map[T]int)
 	for _, s := range servers {
 		if votes[value(s)]++; s.GetsClients {
