@@ -166,6 +166,9 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Topology.stores":                        {schema: schema.Fifth},
 	"roster.v1.ServiceClaim.delivers_to":               {schema: schema.Sixth},
 	"roster.v1.UserReport.gave_up":                     {schema: schema.Sixth},
+	"roster.v1.UserReport.sources":                     {schema: schema.Sixth},
+	"roster.v1.UserHost.sources":                       {schema: schema.Sixth},
+	"roster.v1.Node.kept_services":                     {schema: schema.Sixth},
 
 	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
 

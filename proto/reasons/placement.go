@@ -22,6 +22,7 @@ const (
 	StandInHasMailboxes  = "STAND_IN_HAS_MAILBOXES"
 	StorageMissing       = "STORAGE_MISSING"
 	DeliversElsewhere    = "DELIVERS_ELSEWHERE"
+	NameMixesStores      = "NAME_MIXES_STORES"
 	NodeCameBack         = "NODE_CAME_BACK"
 	ServiceReadyRecently = "SERVICE_READY_RECENTLY"
 	PoolHasOpenSlots     = "POOL_HAS_OPEN_SLOTS"
@@ -102,6 +103,9 @@ var placementTexts = map[string]string{
 		"fix: give the daemon `storage` in the agent's config, with `local` or the name of a store that other nodes use too, and reload the agent",
 	DeliversElsewhere: `{{nodes .}} would deliver mail into other mailboxes than the nodes that have the service now; ` +
 		"fix: if its MTA passes each message to the right host, write `routes_mail: true` in the agent's config",
+	NameMixesStores: `the DNS zone has one name for {{list .services}} on {{list .nodes}}, which deliver into different mailboxes, so mail can land where its user does not read it; ` +
+		"fix: if their MTAs pass each message to the right host, write `routes_mail: true` in the MTA's entry of each agent's config, and reload the agent; " +
+		"otherwise let senders use the names of the hosts, and list only the other services in `dns.services`",
 	StandInHasMailboxes:  `the node keeps {{.service}}, because no other node has these mailboxes`,
 	StandInStays:         `the stand-in stays until pool {{.pool}} has all its nodes`,
 	NodeCameBack:         `{{.node}} came back recently{{if and .failures (ne .failures "1")}} after {{.failures}} failures{{end}}, and must stay up until {{.until}}` + inLeft,

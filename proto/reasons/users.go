@@ -4,6 +4,7 @@ package reasons
 const (
 	UsersMixed        = "USERS_MIXED"
 	SecondDovecot     = "SECOND_DOVECOT"
+	DovecotMayRun     = "DOVECOT_MAY_RUN"
 	UsersOffline      = "USERS_OFFLINE"
 	UsersMove         = "USERS_MOVE"
 	UsersArrive       = "USERS_ARRIVE"
@@ -45,6 +46,8 @@ var userTexts = map[string]string{
 	UsersMixed: `Dovecot corrupts mailboxes on store {{.store}} if two nodes open the same user's mailbox; fix: ` +
 		"{{if .asked}}let `users` begin, which needs each node of the store up and activated{{else}}" + keepUsersApart + "{{with .nodes}} on {{list .}}{{end}}{{end}}",
 	SecondDovecot: `{{nodes .}} must not serve beside another node, because two Dovecots corrupt the mailboxes that they share; fix: ` + keepUsersApart,
+	DovecotMayRun: `no spare starts, because {{.node}} may still have mailboxes open; ` +
+		"fix: bring {{.node}} back; if you cannot, power the host off, and only then run `roster node remove --force {{.node}}`",
 	UsersOffline:  userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
 	UsersMove:     userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
 	UsersArrive:   `other nodes are taking these users over`,

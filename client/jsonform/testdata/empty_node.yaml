@@ -38,3 +38,4 @@ queue_move: null
 boot_id: ""
 needs_pool: false
 user_groups: 0
+kept_services: []

@@ -111,8 +111,11 @@ type Traffic struct {
 	// The sending addresses of all nodes that may send, sorted. Empty unless
 	// smtp-outbound has `domains`.
 	SenderAddresses []string `protobuf:"bytes,6,rep,name=sender_addresses,json=senderAddresses,proto3" json:"sender_addresses,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Backends from before schema 6 whose MTAs deliver into different stores. Only
+	// DNS still has them, and their names come before those of `backends`.
+	FormerBackends []*Backend `protobuf:"bytes,15,rep,name=former_backends,json=formerBackends,proto3" json:"former_backends,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Traffic) Reset() {
@@ -183,6 +186,13 @@ func (x *Traffic) GetDnsSerial() uint32 {
 func (x *Traffic) GetSenderAddresses() []string {
 	if x != nil {
 		return x.SenderAddresses
+	}
+	return nil
+}
+
+func (x *Traffic) GetFormerBackends() []*Backend {
+	if x != nil {
+		return x.FormerBackends
 	}
 	return nil
 }
@@ -1106,7 +1116,7 @@ var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\xd9\x01\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\x96\x02\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
@@ -1114,7 +1124,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x03(\tR\amembers\x12\x1d\n" +
 	"\n" +
 	"dns_serial\x18\x05 \x01(\rR\tdnsSerial\x12)\n" +
-	"\x10sender_addresses\x18\x06 \x03(\tR\x0fsenderAddresses\"\xbc\x01\n" +
+	"\x10sender_addresses\x18\x06 \x03(\tR\x0fsenderAddresses\x12;\n" +
+	"\x0fformer_backends\x18\x0f \x03(\v2\x12.roster.v1.BackendR\x0eformerBackends\"\xbc\x01\n" +
 	"\aBackend\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaliases\x18\x02 \x03(\tR\aaliases\x12\x18\n" +
@@ -1239,32 +1250,33 @@ var file_roster_v1_backend_proto_goTypes = []any{
 var file_roster_v1_backend_proto_depIdxs = []int32{
 	2,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
 	15, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
-	3,  // 2: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	16, // 3: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	17, // 4: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	18, // 5: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
-	19, // 6: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
-	1,  // 7: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	1,  // 8: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	20, // 9: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
-	10, // 10: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
-	9,  // 11: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
-	0,  // 12: roster.v1.BalancerRisk.kind:type_name -> roster.v1.RiskKind
-	10, // 13: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
-	9,  // 14: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
-	4,  // 15: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	6,  // 16: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	11, // 17: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	13, // 18: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
-	5,  // 19: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	7,  // 20: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	12, // 21: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	14, // 22: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
-	19, // [19:23] is the sub-list for method output_type
-	15, // [15:19] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	2,  // 2: roster.v1.Traffic.former_backends:type_name -> roster.v1.Backend
+	3,  // 3: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
+	16, // 4: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	17, // 5: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	18, // 6: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
+	19, // 7: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
+	1,  // 8: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	1,  // 9: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	20, // 10: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	10, // 11: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
+	9,  // 12: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
+	0,  // 13: roster.v1.BalancerRisk.kind:type_name -> roster.v1.RiskKind
+	10, // 14: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
+	9,  // 15: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
+	4,  // 16: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	6,  // 17: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	11, // 18: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	13, // 19: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	5,  // 20: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	7,  // 21: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	12, // 22: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	14, // 23: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	20, // [20:24] is the sub-list for method output_type
+	16, // [16:20] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }

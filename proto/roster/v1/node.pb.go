@@ -951,7 +951,10 @@ type Node struct {
 	// services get clients, and count for floors, only once they are in a pool.
 	NeedsPool bool `protobuf:"varint,61,opt,name=needs_pool,json=needsPool,proto3" json:"needs_pool,omitempty"`
 	// How many of the 256 groups of users the node has open, or is about to get.
-	UserGroups    uint32 `protobuf:"varint,72,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
+	UserGroups uint32 `protobuf:"varint,72,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
+	// The services that it had when the schema rose to 6, sorted. They keep their
+	// clients and their names in DNS, even where a new node would get none.
+	KeptServices  []string `protobuf:"bytes,85,rep,name=kept_services,json=keptServices,proto3" json:"kept_services,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1264,6 +1267,13 @@ func (x *Node) GetUserGroups() uint32 {
 		return x.UserGroups
 	}
 	return 0
+}
+
+func (x *Node) GetKeptServices() []string {
+	if x != nil {
+		return x.KeptServices
+	}
+	return nil
 }
 
 // Lists all nodes.
@@ -3452,7 +3462,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xf8\f\n" +
+	"refuseTime\"\x9d\r\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3505,7 +3515,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\n" +
 	"needs_pool\x18= \x01(\bR\tneedsPool\x12\x1f\n" +
 	"\vuser_groups\x18H \x01(\rR\n" +
-	"userGroups\x1a9\n" +
+	"userGroups\x12#\n" +
+	"\rkept_services\x18U \x03(\tR\fkeptServices\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +

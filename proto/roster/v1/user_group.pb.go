@@ -247,7 +247,9 @@ type UserHost struct {
 	// Its guard was proven at its last report, so it should answer its peers.
 	Guarded bool `protobuf:"varint,15,opt,name=guarded,proto3" json:"guarded,omitempty"`
 	// It has been lost since it went silent. If it answers now, it may have booted.
-	WasLost       bool `protobuf:"varint,16,opt,name=was_lost,json=wasLost,proto3" json:"was_lost,omitempty"`
+	WasLost bool `protobuf:"varint,16,opt,name=was_lost,json=wasLost,proto3" json:"was_lost,omitempty"`
+	// As in UserReport.
+	Sources       []string `protobuf:"bytes,17,rep,name=sources,proto3" json:"sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -394,6 +396,13 @@ func (x *UserHost) GetWasLost() bool {
 	return false
 }
 
+func (x *UserHost) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
 // Fence orders an agent to power a host off.
 type Fence struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -518,7 +527,10 @@ type UserReport struct {
 	// The parts of `error`.
 	ErrorDiagnosis *Diagnosis `protobuf:"bytes,21,opt,name=error_diagnosis,json=errorDiagnosis,proto3" json:"error_diagnosis,omitempty"`
 	// The host shuts down. It has closed all groups, and opens none under this ticket.
-	GaveUp        bool `protobuf:"varint,22,opt,name=gave_up,json=gaveUp,proto3" json:"gave_up,omitempty"`
+	GaveUp bool `protobuf:"varint,22,opt,name=gave_up,json=gaveUp,proto3" json:"gave_up,omitempty"`
+	// The IP addresses from which this host connects to its peers, sorted. That of
+	// `address` is among them. Empty if they are unknown.
+	Sources       []string `protobuf:"bytes,23,rep,name=sources,proto3" json:"sources,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -705,6 +717,13 @@ func (x *UserReport) GetGaveUp() bool {
 		return x.GaveUp
 	}
 	return false
+}
+
+func (x *UserReport) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
 }
 
 // UserGuard says whether a Dovecot refuses the users of other nodes.
@@ -1120,7 +1139,7 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\tmove_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\bmoveTime\x12&\n" +
 	"\x05fence\x18\n" +
 	" \x01(\v2\x10.roster.v1.FenceR\x05fence\x128\n" +
-	"\rnext_grouping\x18\v \x01(\x0e2\x13.roster.v1.GroupingR\fnextGrouping\"\xcc\x03\n" +
+	"\rnext_grouping\x18\v \x01(\x0e2\x13.roster.v1.GroupingR\fnextGrouping\"\xe6\x03\n" +
 	"\bUserHost\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12\x16\n" +
@@ -1140,13 +1159,14 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\n" +
 	"not_fenced\x18\x0e \x01(\v2\x11.roster.v1.ReasonR\tnotFenced\x12\x18\n" +
 	"\aguarded\x18\x0f \x01(\bR\aguarded\x12\x19\n" +
-	"\bwas_lost\x18\x10 \x01(\bR\awasLost\"y\n" +
+	"\bwas_lost\x18\x10 \x01(\bR\awasLost\x12\x18\n" +
+	"\asources\x18\x11 \x03(\tR\asources\"y\n" +
 	"\x05Fence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06ticket\x18\x03 \x01(\tR\x06ticket\x12\x16\n" +
 	"\x06runner\x18\x04 \x01(\tR\x06runner\x12\x1c\n" +
-	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xe3\a\n" +
+	"\tcancelled\x18\x05 \x01(\bR\tcancelled\"\xfd\a\n" +
 	"\n" +
 	"UserReport\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
@@ -1173,7 +1193,8 @@ const file_roster_v1_user_group_proto_rawDesc = "" +
 	"\x10fence_test_error\x18\x13 \x01(\tR\x0efenceTestError\x12>\n" +
 	"\rfence_timeout\x18\x14 \x01(\v2\x19.google.protobuf.DurationR\ffenceTimeout\x12=\n" +
 	"\x0ferror_diagnosis\x18\x15 \x01(\v2\x14.roster.v1.DiagnosisR\x0eerrorDiagnosis\x12\x17\n" +
-	"\agave_up\x18\x16 \x01(\bR\x06gaveUp\x1a:\n" +
+	"\agave_up\x18\x16 \x01(\bR\x06gaveUp\x12\x18\n" +
+	"\asources\x18\x17 \x03(\tR\asources\x1a:\n" +
 	"\fAnswersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a:\n" +

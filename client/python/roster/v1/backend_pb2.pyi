@@ -82,6 +82,7 @@ class Traffic(google.protobuf.message.Message):
     MEMBERS_FIELD_NUMBER: builtins.int
     DNS_SERIAL_FIELD_NUMBER: builtins.int
     SENDER_ADDRESSES_FIELD_NUMBER: builtins.int
+    FORMER_BACKENDS_FIELD_NUMBER: builtins.int
     @property
     def backends(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Backend]:
         """Sorted by service, then by the order of the pools."""
@@ -105,6 +106,12 @@ class Traffic(google.protobuf.message.Message):
         smtp-outbound has `domains`.
         """
         pass
+    @property
+    def former_backends(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Backend]:
+        """Backends from before schema 6 whose MTAs deliver into different stores. Only
+        DNS still has them, and their names come before those of `backends`.
+        """
+        pass
     def __init__(self,
         *,
         backends: typing.Optional[typing.Iterable[global___Backend]] = ...,
@@ -113,9 +120,10 @@ class Traffic(google.protobuf.message.Message):
         members: typing.Optional[typing.Iterable[typing.Text]] = ...,
         dns_serial: builtins.int = ...,
         sender_addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        former_backends: typing.Optional[typing.Iterable[global___Backend]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["dns",b"dns"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["backends",b"backends","dns",b"dns","dns_serial",b"dns_serial","members",b"members","regions",b"regions","sender_addresses",b"sender_addresses"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["backends",b"backends","dns",b"dns","dns_serial",b"dns_serial","former_backends",b"former_backends","members",b"members","regions",b"regions","sender_addresses",b"sender_addresses"]) -> None: ...
 global___Traffic = Traffic
 
 class Backend(google.protobuf.message.Message):

@@ -535,6 +535,7 @@ class Node(google.protobuf.message.Message):
     BOOT_ID_FIELD_NUMBER: builtins.int
     NEEDS_POOL_FIELD_NUMBER: builtins.int
     USER_GROUPS_FIELD_NUMBER: builtins.int
+    KEPT_SERVICES_FIELD_NUMBER: builtins.int
     id: typing.Text
     instance: typing.Text
     """Random id of the agent's data folder."""
@@ -691,6 +692,12 @@ class Node(google.protobuf.message.Message):
     user_groups: builtins.int
     """How many of the 256 groups of users the node has open, or is about to get."""
 
+    @property
+    def kept_services(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The services that it had when the schema rose to 6, sorted. They keep their
+        clients and their names in DNS, even where a new node would get none.
+        """
+        pass
     def __init__(self,
         *,
         id: typing.Text = ...,
@@ -733,9 +740,10 @@ class Node(google.protobuf.message.Message):
         boot_id: typing.Text = ...,
         needs_pool: builtins.bool = ...,
         user_groups: builtins.int = ...,
+        kept_services: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["ahead",b"ahead","claims",b"claims","queue_move",b"queue_move","register_time",b"register_time","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","state_change_time",b"state_change_time","supersedes",b"supersedes"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","labels",b"labels","local_data",b"local_data","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","kept_services",b"kept_services","labels",b"labels","local_data",b"local_data","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
 global___Node = Node
 
 class ListNodesRequest(google.protobuf.message.Message):

@@ -128,6 +128,7 @@ class UserHost(google.protobuf.message.Message):
     NOT_FENCED_FIELD_NUMBER: builtins.int
     GUARDED_FIELD_NUMBER: builtins.int
     WAS_LOST_FIELD_NUMBER: builtins.int
+    SOURCES_FIELD_NUMBER: builtins.int
     node: typing.Text
     instance: typing.Text
     ticket: typing.Text
@@ -169,6 +170,10 @@ class UserHost(google.protobuf.message.Message):
     was_lost: builtins.bool
     """It has been lost since it went silent. If it answers now, it may have booted."""
 
+    @property
+    def sources(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """As in UserReport."""
+        pass
     def __init__(self,
         *,
         node: typing.Text = ...,
@@ -187,9 +192,10 @@ class UserHost(google.protobuf.message.Message):
         not_fenced: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
         guarded: builtins.bool = ...,
         was_lost: builtins.bool = ...,
+        sources: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["not_fenced",b"not_fenced"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","awaited_version",b"awaited_version","fence_error",b"fence_error","fence_failures",b"fence_failures","guarded",b"guarded","incoming",b"incoming","instance",b"instance","node",b"node","not_fenced",b"not_fenced","off",b"off","open",b"open","owned",b"owned","routed",b"routed","silent",b"silent","ticket",b"ticket","was_lost",b"was_lost"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","awaited_version",b"awaited_version","fence_error",b"fence_error","fence_failures",b"fence_failures","guarded",b"guarded","incoming",b"incoming","instance",b"instance","node",b"node","not_fenced",b"not_fenced","off",b"off","open",b"open","owned",b"owned","routed",b"routed","silent",b"silent","sources",b"sources","ticket",b"ticket","was_lost",b"was_lost"]) -> None: ...
 global___UserHost = UserHost
 
 class Fence(google.protobuf.message.Message):
@@ -288,6 +294,7 @@ class UserReport(google.protobuf.message.Message):
     FENCE_TIMEOUT_FIELD_NUMBER: builtins.int
     ERROR_DIAGNOSIS_FIELD_NUMBER: builtins.int
     GAVE_UP_FIELD_NUMBER: builtins.int
+    SOURCES_FIELD_NUMBER: builtins.int
     store: typing.Text
     ticket: typing.Text
     """Random. It changes at each boot, and a table counts only if it names it."""
@@ -355,6 +362,12 @@ class UserReport(google.protobuf.message.Message):
     gave_up: builtins.bool
     """The host shuts down. It has closed all groups, and opens none under this ticket."""
 
+    @property
+    def sources(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The IP addresses from which this host connects to its peers, sorted. That of
+        `address` is among them. Empty if they are unknown.
+        """
+        pass
     def __init__(self,
         *,
         store: typing.Text = ...,
@@ -379,9 +392,10 @@ class UserReport(google.protobuf.message.Message):
         fence_timeout: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
         error_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         gave_up: builtins.bool = ...,
+        sources: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["error_diagnosis",b"error_diagnosis","fence_timeout",b"fence_timeout","guard",b"guard"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","gave_up",b"gave_up","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","store",b"store","ticket",b"ticket","version",b"version"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","gave_up",b"gave_up","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","sources",b"sources","store",b"store","ticket",b"ticket","version",b"version"]) -> None: ...
 global___UserReport = UserReport
 
 class UserGuard(google.protobuf.message.Message):
