@@ -82,7 +82,7 @@ var samples = map[string]string{
 	"STOP_KEEPS_FLOOR ready": "2", "STOP_UNDER_FLOOR floor": "4", "SICK_NODES_NEED_IT ready": "2",
 	"HOST members": "m1", "MEMBER members": "m1", "PLANNED members": "m1", "USER by": "mail-1", "EVENT by": "mail-1", "STAND missing": "mail-1",
 
-	"validity": "expired", "file": "/etc/ssl/mail.pem", "MAIL_CERTIFICATE_NAME names": "imap.cluster.example.org", "SENDER_FAULT check": "ptr",
+	"validity": "expired", "file": "/etc/ssl/mail.pem", "KEY_READABLE file": "/etc/roster/member-key.pem", "MAIL_CERTIFICATE_NAME names": "imap.cluster.example.org", "SENDER_FAULT check": "ptr",
 	"SENDER_FAULT address": "192.0.2.7", "SENDER_UNCHECKED service": "smtp-outbound", "fix": "create the record `7.2.0.192.in-addr.arpa. PTR mail-3.example.org.`",
 
 	"INVALID_VALUE key": "zone", "INVALID_VALUE value": `"z1 "`,

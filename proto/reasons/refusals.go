@@ -36,6 +36,7 @@ const (
 	NothingFailed        = "NOTHING_FAILED"
 	QueueCannotMove      = "QUEUE_CANNOT_MOVE"
 	QueueTargetUnfit     = "QUEUE_TARGET_UNFIT"
+	AgentRunsStalwart    = "AGENT_RUNS_STALWART"
 	QueueMoveRuns        = "QUEUE_MOVE_RUNS"
 	NoQueueMove          = "NO_QUEUE_MOVE"
 	NoTopology           = "NO_TOPOLOGY"
@@ -118,6 +119,8 @@ var refusalTexts = map[string]string{
 		`{{else if eq .why "uncompared"}}it has no Postfix whose transports and TLS policies its agent can compare` +
 		`{{else if eq .why "sends"}}smtp-outbound is sick or does not run there{{else}}it has no suitable SMTP endpoint (ready, reachable from other hosts, no implicit TLS, no PROXY header){{end}}; fix: choose another node` +
 		`{{if eq .why "uncompared"}}. If you accept that mail may get weaker TLS or bounce there, add --allow-other-tls and --allow-other-transport{{end}}`,
+	AgentRunsStalwart: "the agent of {{.node}} runs its Stalwart, so nothing else would restart that process after a crash; " +
+		"fix: first run `roster agent give-back` on that host. If Stalwart has no unit there, run `roster node drain {{.node}} --wait`",
 	QueueMoveRuns: "the queue of {{.node}} already moves to {{.to}}; fix: wait, or run `roster queue move {{.node}} --cancel`",
 	NoQueueMove:   `no queue move from {{.node}} is in progress`,
 }

@@ -53,6 +53,7 @@ const (
 	CertificateEnds  = "CERTIFICATE_ENDS"
 	CertificateEnded = "CERTIFICATE_ENDED"
 	NoCertificates   = "NO_CERTIFICATES"
+	KeyReadable      = "KEY_READABLE"
 )
 
 // Advice for the operator, with the command to run. Advice about losses is in
@@ -89,6 +90,7 @@ var statusTexts = map[string]string{
 	CertificateEnds:  "the certificate of {{.identity}} expires at {{.until}}{{with .left}}, in {{.}}{{end}}; {{if .renews}}its automatic renewal has failed, and the log of its host says why{{else}}renew it before then, as docs/operate/security.md says{{end}}",
 	CertificateEnded: "the certificate of {{.identity}} expired at {{.until}}; {{if .renews}}let its host join again with a new token from `roster token create`{{else}}issue a new one, as docs/operate/security.md says{{end}}",
 	NoCertificates:   "the cluster has no certificates, so every account on the member's host is an admin; fix: run `roster ca create` as root on that host",
+	KeyReadable:      "every account on the host of member {{.member}} can read its secret key {{.file}}; fix: run `chmod o= {{.file}}` on that host",
 
 	MemberVersions: `members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
 	AgentVersions:  `agents and members run different versions{{with .details}}: {{join . "; "}}{{end}}`,
