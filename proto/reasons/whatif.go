@@ -52,6 +52,7 @@ const (
 	AlwaysOnNeedsPool  = "ALWAYS_ON_NEEDS_POOL"
 
 	ZoneInSeveralRegions = "ZONE_IN_SEVERAL_REGIONS"
+	StandInsLeaveRegion  = "STAND_INS_LEAVE_REGION"
 
 	StopKeepsFloor    = "STOP_KEEPS_FLOOR"
 	StopBreaksFloor   = "STOP_BREAKS_FLOOR"
@@ -111,6 +112,7 @@ var whatIfTexts = map[string]string{
 	FixRepairMembers: `bring member{{if several .members}}s{{end}} {{list .members}} back`,
 
 	ZoneInSeveralRegions: `pool {{.pool}} takes nodes of zone {{.zone}} in regions {{list .regions}}; fix: add the region to its "where"`,
+	StandInsLeaveRegion:  `after a failure, nodes of other regions may stand in for {{list .services}}; if data must stay in a region, write that under "requires" of the service`,
 	SpreadLabelMissing:   `pool {{.pool}} is spread over {{.label}}, and no node has that label; fix: set it on the nodes, or spread the pool over another label`,
 	ServiceEnds:          `{{.service}} stops on all nodes, because no pool has it any more`,
 	DrainIdleUnknown:     `a drain of {{.service}} on {{list .nodes}} keeps quiet sessions open until drain_timeout, because the agents there are too old for drain_idle; fix: upgrade Roster there, and restart the agent`,

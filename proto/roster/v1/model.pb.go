@@ -559,7 +559,7 @@ type ModelMoves struct {
 	// As in Plan.
 	ExpectedDuration *durationpb.Duration `protobuf:"bytes,3,opt,name=expected_duration,json=expectedDuration,proto3" json:"expected_duration,omitempty"`
 	Needs            []string             `protobuf:"bytes,4,rep,name=needs,proto3" json:"needs,omitempty"`
-	// The services of the topology in force that the preset does not have, sorted.
+	// What the preset leaves without a node, as in Plan.ends.
 	EndedServices []string `protobuf:"bytes,5,rep,name=ended_services,json=endedServices,proto3" json:"ended_services,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

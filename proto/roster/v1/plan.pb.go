@@ -1094,8 +1094,9 @@ type Plan struct {
 	MaxDuration *durationpb.Duration `protobuf:"bytes,16,opt,name=max_duration,json=maxDuration,proto3" json:"max_duration,omitempty"`
 	// An estimate of how long it takes with the sessions that the nodes have now.
 	ExpectedDuration *durationpb.Duration `protobuf:"bytes,17,opt,name=expected_duration,json=expectedDuration,proto3" json:"expected_duration,omitempty"`
-	// The services and the DNS zone that end with this plan. A request must list
-	// them in allow_end.
+	// What no node serves after this plan: services, the DNS zone, its name for
+	// SPF, stores, and nodes with local mailboxes. A request must list them in
+	// allow_end.
 	Ends          []string `protobuf:"bytes,18,rep,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -96,8 +96,10 @@ type Sender struct {
 	Unknown string `protobuf:"bytes,6,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	// The parts of `unknown`.
 	UnknownDiagnosis *Diagnosis `protobuf:"bytes,7,opt,name=unknown_diagnosis,json=unknownDiagnosis,proto3" json:"unknown_diagnosis,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// True if DNS has shown the PTR record of each address.
+	HasPtr        bool `protobuf:"varint,8,opt,name=has_ptr,json=hasPtr,proto3" json:"has_ptr,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Sender) Reset() {
@@ -179,6 +181,13 @@ func (x *Sender) GetUnknownDiagnosis() *Diagnosis {
 	return nil
 }
 
+func (x *Sender) GetHasPtr() bool {
+	if x != nil {
+		return x.HasPtr
+	}
+	return false
+}
+
 // SenderFault is a check that failed.
 type SenderFault struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -254,7 +263,7 @@ var File_roster_v1_sender_proto protoreflect.FileDescriptor
 
 const file_roster_v1_sender_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/sender.proto\x12\troster.v1\x1a\x16roster/v1/reason.proto\"\x80\x02\n" +
+	"\x16roster/v1/sender.proto\x12\troster.v1\x1a\x16roster/v1/reason.proto\"\x99\x02\n" +
 	"\x06Sender\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x12\n" +
 	"\x04helo\x18\x02 \x01(\tR\x04helo\x12\x1d\n" +
@@ -263,7 +272,8 @@ const file_roster_v1_sender_proto_rawDesc = "" +
 	"\adomains\x18\x04 \x03(\tR\adomains\x12.\n" +
 	"\x06faults\x18\x05 \x03(\v2\x16.roster.v1.SenderFaultR\x06faults\x12\x18\n" +
 	"\aunknown\x18\x06 \x01(\tR\aunknown\x12A\n" +
-	"\x11unknown_diagnosis\x18\a \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\"{\n" +
+	"\x11unknown_diagnosis\x18\a \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\x12\x17\n" +
+	"\ahas_ptr\x18\b \x01(\bR\x06hasPtr\"{\n" +
 	"\vSenderFault\x12,\n" +
 	"\x05check\x18\x01 \x01(\x0e2\x16.roster.v1.SenderCheckR\x05check\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +

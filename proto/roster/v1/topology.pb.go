@@ -1517,15 +1517,14 @@ type ApplyTopologyRequest struct {
 	// The basis of the plan that the operator saw. The request is refused if the
 	// basis has changed.
 	Basis string `protobuf:"bytes,5,opt,name=basis,proto3" json:"basis,omitempty"`
-	// Allow the change to leave mailboxes without a node, or to use more than 20 %
-	// fewer nodes.
+	// Allow the change to use more than 20 % fewer nodes.
 	AllowStop bool `protobuf:"varint,6,opt,name=allow_stop,json=allowStop,proto3" json:"allow_stop,omitempty"`
 	// Allow a topology that today's nodes cannot fill.
 	AllowShortage bool `protobuf:"varint,7,opt,name=allow_shortage,json=allowShortage,proto3" json:"allow_shortage,omitempty"`
 	// Allow ready nodes to fall below a floor during the change, where the plan
 	// says that the floor cannot be kept.
 	AllowBelowFloor bool `protobuf:"varint,8,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
-	// The services and the DNS zone that the change may end, as in Plan.ends.
+	// What the change may end, as in Plan.ends.
 	AllowEnd      []string `protobuf:"bytes,9,rep,name=allow_end,json=allowEnd,proto3" json:"allow_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -255,7 +255,7 @@ class ModelMoves(google.protobuf.message.Message):
     def needs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
     @property
     def ended_services(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
-        """The services of the topology in force that the preset does not have, sorted."""
+        """What the preset leaves without a node, as in Plan.ends."""
         pass
     def __init__(self,
         *,

@@ -597,8 +597,9 @@ class Plan(google.protobuf.message.Message):
         pass
     @property
     def ends(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
-        """The services and the DNS zone that end with this plan. A request must list
-        them in allow_end.
+        """What no node serves after this plan: services, the DNS zone, its name for
+        SPF, stores, and nodes with local mailboxes. A request must list them in
+        allow_end.
         """
         pass
     def __init__(self,

@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/sender.proto\x12\troster.v1\x1a\x16roster/v1/reason.proto\"\xb8\x01\n\x06Sender\x12\x11\n\taddresses\x18\x01 \x03(\t\x12\x0c\n\x04helo\x18\x02 \x01(\t\x12\x12\n\nrelay_host\x18\x03 \x01(\t\x12\x0f\n\x07\x64omains\x18\x04 \x03(\t\x12&\n\x06\x66\x61ults\x18\x05 \x03(\x0b\x32\x16.roster.v1.SenderFault\x12\x0f\n\x07unknown\x18\x06 \x01(\t\x12/\n\x11unknown_diagnosis\x18\x07 \x01(\x0b\x32\x14.roster.v1.Diagnosis\"`\n\x0bSenderFault\x12%\n\x05\x63heck\x18\x01 \x01(\x0e\x32\x16.roster.v1.SenderCheck\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0b\n\x03\x66ix\x18\x04 \x01(\t*n\n\x0bSenderCheck\x12\x1c\n\x18SENDER_CHECK_UNSPECIFIED\x10\x00\x12\x14\n\x10SENDER_CHECK_PTR\x10\x01\x12\x14\n\x10SENDER_CHECK_SPF\x10\x02\x12\x15\n\x11SENDER_CHECK_HELO\x10\x03\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/sender.proto\x12\troster.v1\x1a\x16roster/v1/reason.proto\"\xc9\x01\n\x06Sender\x12\x11\n\taddresses\x18\x01 \x03(\t\x12\x0c\n\x04helo\x18\x02 \x01(\t\x12\x12\n\nrelay_host\x18\x03 \x01(\t\x12\x0f\n\x07\x64omains\x18\x04 \x03(\t\x12&\n\x06\x66\x61ults\x18\x05 \x03(\x0b\x32\x16.roster.v1.SenderFault\x12\x0f\n\x07unknown\x18\x06 \x01(\t\x12/\n\x11unknown_diagnosis\x18\x07 \x01(\x0b\x32\x14.roster.v1.Diagnosis\x12\x0f\n\x07has_ptr\x18\x08 \x01(\x08\"`\n\x0bSenderFault\x12%\n\x05\x63heck\x18\x01 \x01(\x0e\x32\x16.roster.v1.SenderCheck\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0b\n\x03\x66ix\x18\x04 \x01(\t*n\n\x0bSenderCheck\x12\x1c\n\x18SENDER_CHECK_UNSPECIFIED\x10\x00\x12\x14\n\x10SENDER_CHECK_PTR\x10\x01\x12\x14\n\x10SENDER_CHECK_SPF\x10\x02\x12\x15\n\x11SENDER_CHECK_HELO\x10\x03\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.sender_pb2', globals())
@@ -22,10 +22,10 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z\037roster/proto/roster/v1;rosterv1'
-  _SENDERCHECK._serialized_start=346
-  _SENDERCHECK._serialized_end=456
+  _SENDERCHECK._serialized_start=363
+  _SENDERCHECK._serialized_end=473
   _SENDER._serialized_start=62
-  _SENDER._serialized_end=246
-  _SENDERFAULT._serialized_start=248
-  _SENDERFAULT._serialized_end=344
+  _SENDER._serialized_end=263
+  _SENDERFAULT._serialized_start=265
+  _SENDERFAULT._serialized_end=361
 # @@protoc_insertion_point(module_scope)

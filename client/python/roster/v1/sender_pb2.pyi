@@ -57,6 +57,7 @@ class Sender(google.protobuf.message.Message):
     FAULTS_FIELD_NUMBER: builtins.int
     UNKNOWN_FIELD_NUMBER: builtins.int
     UNKNOWN_DIAGNOSIS_FIELD_NUMBER: builtins.int
+    HAS_PTR_FIELD_NUMBER: builtins.int
     @property
     def addresses(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
         """The public addresses that it sends from, sorted. At most 16."""
@@ -80,6 +81,9 @@ class Sender(google.protobuf.message.Message):
     def unknown_diagnosis(self) -> roster.v1.reason_pb2.Diagnosis:
         """The parts of `unknown`."""
         pass
+    has_ptr: builtins.bool
+    """True if DNS has shown the PTR record of each address."""
+
     def __init__(self,
         *,
         addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
@@ -89,9 +93,10 @@ class Sender(google.protobuf.message.Message):
         faults: typing.Optional[typing.Iterable[global___SenderFault]] = ...,
         unknown: typing.Text = ...,
         unknown_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
+        has_ptr: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["unknown_diagnosis",b"unknown_diagnosis"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","domains",b"domains","faults",b"faults","helo",b"helo","relay_host",b"relay_host","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","domains",b"domains","faults",b"faults","has_ptr",b"has_ptr","helo",b"helo","relay_host",b"relay_host","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis"]) -> None: ...
 global___Sender = Sender
 
 class SenderFault(google.protobuf.message.Message):

@@ -842,9 +842,7 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
     """
 
     allow_stop: builtins.bool
-    """Allow the change to leave mailboxes without a node, or to use more than 20 %
-    fewer nodes.
-    """
+    """Allow the change to use more than 20 % fewer nodes."""
 
     allow_shortage: builtins.bool
     """Allow a topology that today's nodes cannot fill."""
@@ -856,7 +854,7 @@ class ApplyTopologyRequest(google.protobuf.message.Message):
 
     @property
     def allow_end(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
-        """The services and the DNS zone that the change may end, as in Plan.ends."""
+        """What the change may end, as in Plan.ends."""
         pass
     def __init__(self,
         *,

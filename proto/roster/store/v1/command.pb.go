@@ -1892,7 +1892,7 @@ type ApplyTopology struct {
 	AllowBelowFloor bool `protobuf:"varint,8,opt,name=allow_below_floor,json=allowBelowFloor,proto3" json:"allow_below_floor,omitempty"`
 	// Name of the file, for the leader's messages about its lines.
 	FileName string `protobuf:"bytes,9,opt,name=file_name,json=fileName,proto3" json:"file_name,omitempty"`
-	// The services and the zone that may end.
+	// What may end, as in roster.v1.Plan.ends.
 	AllowEnd      []string `protobuf:"bytes,10,rep,name=allow_end,json=allowEnd,proto3" json:"allow_end,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
