@@ -20,12 +20,15 @@ func (a *Agent) openBalancerPort() (serve func(context.Context), err error) {
 	if err != nil {
 		return nil, diagnosis.Errorf("%w; fix: correct `balancer.listen` in the agent's config", err)
 	}
-	return func(ctx context.Context) { balancer.Serve(ctx, l, a.balancers(), a.answer) }, nil
+	mayAsk := append(a.balancers(), networksOf(a.cfg.Balancer.GetHealthChecks())...)
+	return func(ctx context.Context) { balancer.Serve(ctx, l, mayAsk, a.answer) }, nil
 }
 
 // balancers returns the networks in `balancer.allow`.
-func (a *Agent) balancers() []netip.Prefix {
-	return slice.Map(a.cfg.Balancer.GetAllow(), func(text string) netip.Prefix {
+func (a *Agent) balancers() []netip.Prefix { return networksOf(a.cfg.Balancer.GetAllow()) }
+
+func networksOf(texts []string) []netip.Prefix {
+	return slice.Map(texts, func(text string) netip.Prefix {
 		network, _ := balancer.Network(text) // the config is valid
 		return network
 	})

@@ -98,6 +98,7 @@ func cleanTrust(t *v1.AddressTrust) {
 	for _, l := range t.GetLists() {
 		t.Incomplete = t.GetIncomplete() || len(l.GetNetworks()) > maxTrustNetworks
 		l.Setting, l.Networks = clip(l.GetSetting()), cleanTexts(l.GetNetworks(), maxTrustNetworks, maxIdentity)
+		l.Balancers = cleanTexts(l.GetBalancers(), maxTrustNetworks, maxIdentity)
 		l.Ports = l.GetPorts()[:min(len(l.GetPorts()), maxServices)]
 	}
 }

@@ -23,13 +23,17 @@ const (
 	maxRiskNames = 100
 )
 
+// maxRendererAddresses limits the addresses of a balancer.
+const maxRendererAddresses = 64
+
 // Renderers returns the last report of each renderer, sorted by name.
 func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(false)) }
 
 // reportRenderer stores a renderer's report. Another user cannot report under the same name, since
 // that would hide a failure.
 func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
-	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText), checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()))
+	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText),
+		checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()), checkRendererAddresses(c.GetAddresses()))
 	if err != nil {
 		return invalid(err)
 	}
@@ -43,7 +47,7 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	}
 	d.renderers.put(&v1.Renderer{
 		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(), Risks: c.GetRisks(),
-		Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
+		Addresses: c.GetAddresses(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
 	})
 	return &storev1.Result{Changed: true}
 }
@@ -74,10 +78,22 @@ func checkRisks(all []*v1.BalancerRisk) error {
 		if most := max(len(risk.GetBackends()), len(risk.GetNodes())); most > maxRiskNames {
 			return fmt.Errorf("a risk has %d backends or nodes; at most %d", most, maxRiskNames)
 		}
-		for _, text := range slices.Concat(risk.GetBackends(), risk.GetNodes(), []string{risk.GetDetail()}) {
+		for _, text := range slices.Concat(risk.GetBackends(), risk.GetNodes(), []string{risk.GetDetail(), risk.GetObstacle()}) {
 			if err := checkText("risks", text, MaxText); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+func checkRendererAddresses(all []string) error {
+	if len(all) > maxRendererAddresses {
+		return fmt.Errorf("addresses has %d entries; at most %d", len(all), maxRendererAddresses)
+	}
+	for _, address := range all {
+		if err := checkText("addresses", address, maxIdentity); err != nil {
+			return err
 		}
 	}
 	return nil

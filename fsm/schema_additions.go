@@ -152,6 +152,8 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.ReportRenderer.plain_to_nodes":    {schema: schema.Fifth},
 	"roster.v1.Renderer.plain_to_nodes":                {schema: schema.Fifth},
 	"roster.store.v1.ReportRenderer.risks":             {schema: schema.Sixth},
+	"roster.store.v1.ReportRenderer.addresses":         {schema: schema.Sixth},
+	"roster.v1.Renderer.addresses":                     {schema: schema.Sixth},
 	"roster.v1.Renderer.risks":                         {schema: schema.Sixth},
 	"roster.v1.DaemonReport.trust":                     {schema: schema.Sixth},
 	"roster.v1.MailCertificate.self_signed":            {schema: schema.Sixth},

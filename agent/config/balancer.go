@@ -21,12 +21,18 @@ func (c *checker) balancer() {
 		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7410`, or `listen: \":7410\"` for all addresses",
 			"%q is not an address to listen at", c.Balancer.GetListen())
 	}
-	if len(c.Balancer.GetAllow()) == 0 {
-		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.0/24]`", "no address may ask this port")
+	if len(c.Balancer.GetAllow())+len(c.Balancer.GetHealthChecks()) == 0 {
+		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.8, 10.0.0.9]`", "no address may ask this port")
 	}
-	for i, text := range c.Balancer.GetAllow() {
+	c.networks(c.Balancer.GetAllow(), root.To("allow"))
+	c.networks(c.Balancer.GetHealthChecks(), root.To("health_checks"))
+}
+
+// networks checks a list of addresses and networks.
+func (c *checker) networks(all []string, at strictyaml.Path) {
+	for i, text := range all {
 		if _, err := balancer.Network(text); err != nil {
-			c.add(root.To("allow").Item(i), "write an IP address, or a network such as 10.0.0.0/24", "%q is not an address or a network", text)
+			c.add(at.Item(i), "write an IP address, or a network such as 10.0.0.0/24", "%q is not an address or a network", text)
 		}
 	}
 }

@@ -99,7 +99,8 @@ func planDaemon(ctx context.Context, d, written *filev1.DaemonConfig, allowed []
 }
 
 func addressesOf(allowed []string) (all []netip.Addr, _ error) {
-	const fix = "\n  fix: give the address of each balancer with --balancer"
+	const fix = "\n  fix: give the address of each balancer with --balancer; one that keeps the clients' addresses " +
+		"needs no header, and belongs into `balancer.health_checks` in the agent's config"
 	if len(allowed) == 0 {
 		return nil, errors.New("the agent's config names no balancer" + fix)
 	}

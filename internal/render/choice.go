@@ -145,13 +145,10 @@ func (b *Backend) admit(node choice, kept keptRisks) bool {
 	if !refused {
 		h = node.chosen.hazards[0]
 	}
-	if h.detail == "" {
-		h.detail = node.obstacle
-	}
 	// An agent knows nothing for a moment after its start. That must not raise an alert.
 	isOnlyDoubt := h.kind == v1.RiskKind_RISK_KIND_TRUST_UNKNOWN && (!refused || !node.chosen.Assigned)
 	if !isOnlyDoubt {
-		b.findings = append(b.findings, finding{hazard: h, leftOut: refused, nodes: []string{node.chosen.Node}})
+		b.findings = append(b.findings, finding{hazard: h, leftOut: refused, nodes: []string{node.chosen.Node}, obstacle: node.obstacle})
 	}
 	return !refused
 }

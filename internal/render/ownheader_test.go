@@ -18,7 +18,7 @@ func eachServer(t *testing.T, line string) Format {
 }
 
 func trustingBalancer(n *v1.Node) *v1.Node {
-	trusting(n, "10.0.0.0/24").Daemons[0].Trust.Lists[0].HasBalancer = true
+	trusting(n, "10.0.0.0/24").Daemons[0].Trust.Lists[0].Balancers = []string{"10.0.0.99"}
 	return n
 }
 

@@ -107,7 +107,7 @@ func (b *Backend) keepUsualProof() {
 	kept := usual(b.Servers, way)
 	b.Servers = slices.DeleteFunc(b.Servers, func(s Server) bool {
 		if way(s) != kept {
-			b.findings = append(b.findings, finding{hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, why}, true, []string{s.Node}})
+			b.findings = append(b.findings, finding{hazard: hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, why}, leftOut: true, nodes: []string{s.Node}})
 		}
 		return way(s) != kept
 	})

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"roster/internal/mail/service"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -28,21 +29,24 @@ type finding struct {
 	hazard
 	leftOut bool
 	nodes   []string
+	// obstacle is as in choice.
+	obstacle string
 }
 
 // addRisk notes a finding. Those of several backends that read alike become one risk.
 func (c *Config) addRisk(b *Backend, f finding) {
 	i := slices.IndexFunc(c.risks, func(r *v1.BalancerRisk) bool {
-		return r.GetKind() == f.kind && r.GetLeftOut() == f.leftOut && r.GetDetail() == f.detail
+		return r.GetKind() == f.kind && r.GetLeftOut() == f.leftOut && r.GetDetail() == f.detail && r.GetObstacle() == f.obstacle
 	})
 	if i < 0 {
-		i, c.risks = len(c.risks), append(c.risks, &v1.BalancerRisk{Kind: f.kind, LeftOut: f.leftOut, Detail: f.detail})
+		i, c.risks = len(c.risks), append(c.risks, &v1.BalancerRisk{Kind: f.kind, LeftOut: f.leftOut, Detail: f.detail, Obstacle: f.obstacle})
 	}
 	r := c.risks[i]
 	if !slices.Contains(r.GetBackends(), b.Name) {
 		r.Backends = append(r.Backends, b.Name)
 	}
 	r.Nodes = append(r.Nodes, f.nodes...)
+	r.OfSmtp = r.GetOfSmtp() || service.Of(b.Service).Queues
 }
 
 // collectRisks takes the findings of the backends that clients can reach. A template may use any backend.
@@ -58,6 +62,7 @@ func (c *Config) collectRisks(can abilities) {
 	for _, r := range c.risks {
 		slices.Sort(r.Nodes)
 		r.Nodes = slices.Compact(r.GetNodes())
+		r.OfTemplate = can.own
 		kind := Kept
 		if r.GetLeftOut() {
 			kind = Refused

@@ -144,7 +144,7 @@ func TestATemplateGetsNoNewPortThatTrustsAKnownBalancer(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := trusting(mx(1), "10.0.0.0/24")
-	n.Daemons[0].Trust.Lists[0].HasBalancer = true
+	n.Daemons[0].Trust.Lists[0].Balancers = []string{"10.0.0.99"}
 	if _, err := format(inputOf(n), Options{}); !errors.Is(err, ErrUnsafe) {
 		t.Errorf("a first file gives %v", err)
 	}

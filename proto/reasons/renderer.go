@@ -5,6 +5,7 @@ const (
 	RendererFailing     = "RENDERER_FAILING"
 	RendererSilent      = "RENDERER_SILENT"
 	RendererLockedOut   = "RENDERER_LOCKED_OUT"
+	BalancerHolds       = "BALANCER_HOLDS"
 	RendererExists      = "RENDERER_EXISTS"
 	RendererOfOtherHost = "RENDERER_OF_OTHER_HOST"
 	NoRenderer          = "NO_SUCH_RENDERER"
@@ -13,9 +14,11 @@ const (
 const ifRendererIsGone = ", or run `roster endpoint forget {{.name}}` if that balancer no longer exists"
 
 var rendererTexts = map[string]string{
-	RendererFailing:     `the balancer {{.name}} does not use the current config from Roster`,
-	RendererSilent:      "the balancer {{.name}} may have an old config, because roster-render on its host has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
-	RendererLockedOut:   "the balancer {{.name}} gets no new config, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
+	RendererFailing:   `the balancer {{.name}} does not use the current config from Roster`,
+	RendererSilent:    "the balancer {{.name}} may have an old config, because roster-render on its host has not reported since {{.since}}; fix: read `journalctl -u roster-render` there" + ifRendererIsGone,
+	RendererLockedOut: "the balancer {{.name}} gets no new config, because the certificate of {{.identity}} was revoked; fix: run `roster endpoint enable` there with a new token" + ifRendererIsGone,
+	BalancerHolds: "the drain of {{.service}} on {{.node}} waits, because the balancer {{.name}} " +
+		"{{if .old_config}}may have an old config{{else}}can use no other node for it{{end}}; fix: repair the fault that `roster status` names for it" + ifRendererIsGone,
 	RendererExists:      "{{.identity}} already uses the balancer name {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
 	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
 	NoRenderer:          `no balancer has reported with the name {{.name}}`,

@@ -42,7 +42,7 @@ func TestAnUnsafePartOfABalancersConfigPagesUnlessItIsLeftOut(t *testing.T) {
 
 func TestADaemonThatTrustsABalancerPagesUntilItHasAPortWithTheHeader(t *testing.T) {
 	claim := &v1.ServiceClaim{Name: "smtp-inbound", Daemon: "postfix", Endpoints: []*v1.Endpoint{{Port: 25}}}
-	trust := &v1.AddressTrust{Lists: []*v1.TrustList{{Setting: "mynetworks", Ports: []uint32{25}, HasBalancer: true}}}
+	trust := &v1.AddressTrust{Lists: []*v1.TrustList{{Setting: "mynetworks", Ports: []uint32{25}, Balancers: []string{"10.0.0.9"}}}}
 	n := &v1.Node{Id: "mail-1", Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{claim}}, Daemons: []*v1.DaemonReport{{Name: "postfix", Trust: trust}}}
 	expect := func(when string, want bool) {
 		t.Helper()

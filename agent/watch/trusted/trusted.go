@@ -149,8 +149,8 @@ func add(to *v1.AddressTrust, l List, port uint32, balancers []netip.Prefix) {
 		return has.GetSetting() == l.Setting && slices.Equal(has.GetNetworks(), l.Networks)
 	})
 	if i < 0 {
-		hasBalancer := slices.ContainsFunc(balancers, func(one netip.Prefix) bool { return trust.Has(l.Networks, one) })
-		i, to.Lists = len(to.Lists), append(to.Lists, &v1.TrustList{Setting: l.Setting, Networks: l.Networks, HasBalancer: hasBalancer})
+		listed := slice.Filter(balancers, func(one netip.Prefix) bool { return trust.Has(l.Networks, one) })
+		i, to.Lists = len(to.Lists), append(to.Lists, &v1.TrustList{Setting: l.Setting, Networks: l.Networks, Balancers: slice.Map(listed, trust.Text)})
 	}
 	ports := append(to.Lists[i].Ports, port)
 	slices.Sort(ports)

@@ -25,6 +25,14 @@ func Network(text string) (_ netip.Prefix, valid bool) {
 	return network.Masked(), err == nil
 }
 
+// Text is the reverse of Network.
+func Text(network netip.Prefix) string {
+	if network.IsSingleIP() {
+		return network.Addr().String()
+	}
+	return network.String()
+}
+
 // Single returns the network that has only one address.
 func Single(ip netip.Addr) netip.Prefix {
 	ip = ip.Unmap().WithZone("")
@@ -56,7 +64,7 @@ func Has(list []string, balancer netip.Prefix) bool {
 func Setting(t *v1.AddressTrust, port uint32, further ...netip.Addr) string {
 	for _, l := range t.GetLists() {
 		isListed := func(ip netip.Addr) bool { return Has(l.GetNetworks(), Single(ip)) }
-		if slices.Contains(l.GetPorts(), port) && (l.GetHasBalancer() || slices.ContainsFunc(further, isListed)) {
+		if slices.Contains(l.GetPorts(), port) && (len(l.GetBalancers()) > 0 || slices.ContainsFunc(further, isListed)) {
 			return l.GetSetting()
 		}
 	}

@@ -43,6 +43,8 @@ const (
 	RiskKind_RISK_KIND_MIXED_STORES RiskKind = 6
 	// Nothing says which store gets a port.
 	RiskKind_RISK_KIND_WHICH_STORE RiskKind = 7
+	// The daemon takes the PROXY header only from its next start on.
+	RiskKind_RISK_KIND_AWAITS_START RiskKind = 8
 )
 
 // Enum value maps for RiskKind.
@@ -56,6 +58,7 @@ var (
 		5: "RISK_KIND_UNVERIFIED",
 		6: "RISK_KIND_MIXED_STORES",
 		7: "RISK_KIND_WHICH_STORE",
+		8: "RISK_KIND_AWAITS_START",
 	}
 	RiskKind_value = map[string]int32{
 		"RISK_KIND_UNSPECIFIED":     0,
@@ -66,6 +69,7 @@ var (
 		"RISK_KIND_UNVERIFIED":      5,
 		"RISK_KIND_MIXED_STORES":    6,
 		"RISK_KIND_WHICH_STORE":     7,
+		"RISK_KIND_AWAITS_START":    8,
 	}
 )
 
@@ -660,8 +664,11 @@ type Renderer struct {
 	ReportTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
 	Unusable   []*UnusableServers     `protobuf:"bytes,5,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	// The balancer ends the TLS of web clients, and uses none to some nodes.
-	PlainToNodes  bool            `protobuf:"varint,6,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
-	Risks         []*BalancerRisk `protobuf:"bytes,7,rep,name=risks,proto3" json:"risks,omitempty"`
+	PlainToNodes bool            `protobuf:"varint,6,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
+	Risks        []*BalancerRisk `protobuf:"bytes,7,rep,name=risks,proto3" json:"risks,omitempty"`
+	// The balancer's own addresses, from which it reaches the nodes. Empty if
+	// the file does not say which ports the balancer uses.
+	Addresses     []string `protobuf:"bytes,8,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -745,6 +752,13 @@ func (x *Renderer) GetRisks() []*BalancerRisk {
 	return nil
 }
 
+func (x *Renderer) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 // BalancerRisk is one unsafe part of a balancer's config.
 type BalancerRisk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -756,7 +770,14 @@ type BalancerRisk struct {
 	Backends []string `protobuf:"bytes,3,rep,name=backends,proto3" json:"backends,omitempty"`
 	Nodes    []string `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// One line of at most 512 bytes: a setting, an error, or the flags to give.
-	Detail        string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	Detail string `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`
+	// Why the balancer does not use a safe port that the nodes have. It is empty
+	// or one line of at most 512 bytes.
+	Obstacle string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// The config is from an operator's template.
+	OfTemplate bool `protobuf:"varint,7,opt,name=of_template,json=ofTemplate,proto3" json:"of_template,omitempty"`
+	// The backends take mail by SMTP.
+	OfSmtp        bool `protobuf:"varint,8,opt,name=of_smtp,json=ofSmtp,proto3" json:"of_smtp,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -824,6 +845,27 @@ func (x *BalancerRisk) GetDetail() string {
 		return x.Detail
 	}
 	return ""
+}
+
+func (x *BalancerRisk) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
+}
+
+func (x *BalancerRisk) GetOfTemplate() bool {
+	if x != nil {
+		return x.OfTemplate
+	}
+	return false
+}
+
+func (x *BalancerRisk) GetOfSmtp() bool {
+	if x != nil {
+		return x.OfSmtp
+	}
+	return false
 }
 
 // UnusableServers names ready nodes that a balancer cannot use for a service.
@@ -899,7 +941,9 @@ type ReportRendererRequest struct {
 	// As in Renderer. Members ignore it before schema 5.
 	PlainToNodes bool `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	// At most 16. Members ignore them before schema 6.
-	Risks         []*BalancerRisk `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
+	Risks []*BalancerRisk `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
+	// As in Renderer, and at most 64. Members ignore them before schema 6.
+	Addresses     []string `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -965,6 +1009,13 @@ func (x *ReportRendererRequest) GetPlainToNodes() bool {
 func (x *ReportRendererRequest) GetRisks() []*BalancerRisk {
 	if x != nil {
 		return x.Risks
+	}
+	return nil
+}
+
+func (x *ReportRendererRequest) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
 	}
 	return nil
 }
@@ -1161,7 +1212,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\x98\x02\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xb6\x02\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
@@ -1170,23 +1221,29 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"reportTime\x126\n" +
 	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x06 \x01(\bR\fplainToNodes\x12-\n" +
-	"\x05risks\x18\a \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\"\x9c\x01\n" +
+	"\x05risks\x18\a \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
+	"\taddresses\x18\b \x03(\tR\taddresses\"\xf2\x01\n" +
 	"\fBalancerRisk\x12'\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x13.roster.v1.RiskKindR\x04kind\x12\x19\n" +
 	"\bleft_out\x18\x02 \x01(\bR\aleftOut\x12\x1a\n" +
 	"\bbackends\x18\x03 \x03(\tR\bbackends\x12\x14\n" +
 	"\x05nodes\x18\x04 \x03(\tR\x05nodes\x12\x16\n" +
-	"\x06detail\x18\x05 \x01(\tR\x06detail\"W\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\x12\x1a\n" +
+	"\bobstacle\x18\x06 \x01(\tR\bobstacle\x12\x1f\n" +
+	"\vof_template\x18\a \x01(\bR\n" +
+	"ofTemplate\x12\x17\n" +
+	"\aof_smtp\x18\b \x01(\bR\x06ofSmtp\"W\n" +
 	"\x0fUnusableServers\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xd2\x01\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xf0\x01\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
-	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\".\n" +
+	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
+	"\taddresses\x18\x06 \x03(\tR\taddresses\".\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +
@@ -1194,7 +1251,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\".\n" +
 	"\x16ForgetRendererResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index*\xe4\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index*\x80\x02\n" +
 	"\bRiskKind\x12\x19\n" +
 	"\x15RISK_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RISK_KIND_TRUSTED\x10\x01\x12\x1b\n" +
@@ -1203,7 +1260,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x19RISK_KIND_PLAIN_PASSWORDS\x10\x04\x12\x18\n" +
 	"\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n" +
 	"\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n" +
-	"\x15RISK_KIND_WHICH_STORE\x10\a2\xf1\x02\n" +
+	"\x15RISK_KIND_WHICH_STORE\x10\a\x12\x1a\n" +
+	"\x16RISK_KIND_AWAITS_START\x10\b2\xf1\x02\n" +
 	"\x0eBackendService\x12Q\n" +
 	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01\x12Z\n" +

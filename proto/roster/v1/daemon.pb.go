@@ -332,8 +332,8 @@ type TrustList struct {
 	// At most 64. The first one that has an address decides. One that begins
 	// with ! is not trusted.
 	Networks []string `protobuf:"bytes,3,rep,name=networks,proto3" json:"networks,omitempty"`
-	// It has a balancer from the agent's `balancer.allow`.
-	HasBalancer   bool `protobuf:"varint,4,opt,name=has_balancer,json=hasBalancer,proto3" json:"has_balancer,omitempty"`
+	// The entries of the agent's `balancer.allow` that it has. At most 64.
+	Balancers     []string `protobuf:"bytes,4,rep,name=balancers,proto3" json:"balancers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -389,11 +389,11 @@ func (x *TrustList) GetNetworks() []string {
 	return nil
 }
 
-func (x *TrustList) GetHasBalancer() bool {
+func (x *TrustList) GetBalancers() []string {
 	if x != nil {
-		return x.HasBalancer
+		return x.Balancers
 	}
-	return false
+	return nil
 }
 
 // PushShards says for which accounts a node sends push. Stalwart divides the
@@ -626,12 +626,12 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"incomplete\x18\x02 \x01(\bR\n" +
 	"incomplete\x12#\n" +
 	"\rawaits_header\x18\x03 \x01(\bR\fawaitsHeader\x12'\n" +
-	"\x0funguarded_ports\x18\x04 \x03(\rR\x0eunguardedPorts\"z\n" +
+	"\x0funguarded_ports\x18\x04 \x03(\rR\x0eunguardedPorts\"u\n" +
 	"\tTrustList\x12\x18\n" +
 	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
 	"\x05ports\x18\x02 \x03(\rR\x05ports\x12\x1a\n" +
-	"\bnetworks\x18\x03 \x03(\tR\bnetworks\x12!\n" +
-	"\fhas_balancer\x18\x04 \x01(\bR\vhasBalancer\"_\n" +
+	"\bnetworks\x18\x03 \x03(\tR\bnetworks\x12\x1c\n" +
+	"\tbalancers\x18\x04 \x03(\tR\tbalancers\"_\n" +
 	"\n" +
 	"PushShards\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x16\n" +

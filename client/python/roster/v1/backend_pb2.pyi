@@ -44,6 +44,9 @@ class _RiskKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumT
     RISK_KIND_WHICH_STORE: _RiskKind.ValueType  # 7
     """Nothing says which store gets a port."""
 
+    RISK_KIND_AWAITS_START: _RiskKind.ValueType  # 8
+    """The daemon takes the PROXY header only from its next start on."""
+
 class RiskKind(_RiskKind, metaclass=_RiskKindEnumTypeWrapper):
     """RiskKind says why it is unsafe for a balancer to use a node or a port."""
     pass
@@ -69,6 +72,9 @@ RISK_KIND_MIXED_STORES: RiskKind.ValueType  # 6
 
 RISK_KIND_WHICH_STORE: RiskKind.ValueType  # 7
 """Nothing says which store gets a port."""
+
+RISK_KIND_AWAITS_START: RiskKind.ValueType  # 8
+"""The daemon takes the PROXY header only from its next start on."""
 
 global___RiskKind = RiskKind
 
@@ -311,6 +317,7 @@ class Renderer(google.protobuf.message.Message):
     UNUSABLE_FIELD_NUMBER: builtins.int
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
     RISKS_FIELD_NUMBER: builtins.int
+    ADDRESSES_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Why the balancer does not run the current file. Empty if it does."""
@@ -325,6 +332,12 @@ class Renderer(google.protobuf.message.Message):
 
     @property
     def risks(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerRisk]: ...
+    @property
+    def addresses(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The balancer's own addresses, from which it reaches the nodes. Empty if
+        the file does not say which ports the balancer uses.
+        """
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -334,9 +347,10 @@ class Renderer(google.protobuf.message.Message):
         unusable: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         plain_to_nodes: builtins.bool = ...,
         risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
+        addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["report_time",b"report_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","report_time",b"report_time","risks",b"risks","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","addresses",b"addresses","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","report_time",b"report_time","risks",b"risks","unusable",b"unusable"]) -> None: ...
 global___Renderer = Renderer
 
 class BalancerRisk(google.protobuf.message.Message):
@@ -347,6 +361,9 @@ class BalancerRisk(google.protobuf.message.Message):
     BACKENDS_FIELD_NUMBER: builtins.int
     NODES_FIELD_NUMBER: builtins.int
     DETAIL_FIELD_NUMBER: builtins.int
+    OBSTACLE_FIELD_NUMBER: builtins.int
+    OF_TEMPLATE_FIELD_NUMBER: builtins.int
+    OF_SMTP_FIELD_NUMBER: builtins.int
     kind: global___RiskKind.ValueType
     left_out: builtins.bool
     """The config leaves that part out. Otherwise it keeps the part, because the
@@ -362,6 +379,17 @@ class BalancerRisk(google.protobuf.message.Message):
     detail: typing.Text
     """One line of at most 512 bytes: a setting, an error, or the flags to give."""
 
+    obstacle: typing.Text
+    """Why the balancer does not use a safe port that the nodes have. It is empty
+    or one line of at most 512 bytes.
+    """
+
+    of_template: builtins.bool
+    """The config is from an operator's template."""
+
+    of_smtp: builtins.bool
+    """The backends take mail by SMTP."""
+
     def __init__(self,
         *,
         kind: global___RiskKind.ValueType = ...,
@@ -369,8 +397,11 @@ class BalancerRisk(google.protobuf.message.Message):
         backends: typing.Optional[typing.Iterable[typing.Text]] = ...,
         nodes: typing.Optional[typing.Iterable[typing.Text]] = ...,
         detail: typing.Text = ...,
+        obstacle: typing.Text = ...,
+        of_template: builtins.bool = ...,
+        of_smtp: builtins.bool = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["backends",b"backends","detail",b"detail","kind",b"kind","left_out",b"left_out","nodes",b"nodes"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["backends",b"backends","detail",b"detail","kind",b"kind","left_out",b"left_out","nodes",b"nodes","obstacle",b"obstacle","of_smtp",b"of_smtp","of_template",b"of_template"]) -> None: ...
 global___BalancerRisk = BalancerRisk
 
 class UnusableServers(google.protobuf.message.Message):
@@ -402,6 +433,7 @@ class ReportRendererRequest(google.protobuf.message.Message):
     UNUSABLE_FIELD_NUMBER: builtins.int
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
     RISKS_FIELD_NUMBER: builtins.int
+    ADDRESSES_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Empty, or one line of at most 512 bytes."""
@@ -417,6 +449,10 @@ class ReportRendererRequest(google.protobuf.message.Message):
     def risks(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerRisk]:
         """At most 16. Members ignore them before schema 6."""
         pass
+    @property
+    def addresses(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """As in Renderer, and at most 64. Members ignore them before schema 6."""
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -424,8 +460,9 @@ class ReportRendererRequest(google.protobuf.message.Message):
         unusable: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         plain_to_nodes: builtins.bool = ...,
         risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
+        addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","risks",b"risks","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","risks",b"risks","unusable",b"unusable"]) -> None: ...
 global___ReportRendererRequest = ReportRendererRequest
 
 class ReportRendererResponse(google.protobuf.message.Message):

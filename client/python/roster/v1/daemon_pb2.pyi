@@ -187,7 +187,7 @@ class TrustList(google.protobuf.message.Message):
     SETTING_FIELD_NUMBER: builtins.int
     PORTS_FIELD_NUMBER: builtins.int
     NETWORKS_FIELD_NUMBER: builtins.int
-    HAS_BALANCER_FIELD_NUMBER: builtins.int
+    BALANCERS_FIELD_NUMBER: builtins.int
     setting: typing.Text
     """Such as mynetworks."""
 
@@ -201,17 +201,18 @@ class TrustList(google.protobuf.message.Message):
         with ! is not trusted.
         """
         pass
-    has_balancer: builtins.bool
-    """It has a balancer from the agent's `balancer.allow`."""
-
+    @property
+    def balancers(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The entries of the agent's `balancer.allow` that it has. At most 64."""
+        pass
     def __init__(self,
         *,
         setting: typing.Text = ...,
         ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
         networks: typing.Optional[typing.Iterable[typing.Text]] = ...,
-        has_balancer: builtins.bool = ...,
+        balancers: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["has_balancer",b"has_balancer","networks",b"networks","ports",b"ports","setting",b"setting"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["balancers",b"balancers","networks",b"networks","ports",b"ports","setting",b"setting"]) -> None: ...
 global___TrustList = TrustList
 
 class PushShards(google.protobuf.message.Message):

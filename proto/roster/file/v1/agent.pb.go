@@ -240,8 +240,12 @@ type BalancerConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// An IP address with a port, or :PORT for all addresses. Required.
 	Listen string `protobuf:"bytes,1,opt,name=listen,proto3" json:"listen,omitempty"`
-	// The addresses and networks that may ask. Required.
-	Allow         []string `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
+	// The addresses and networks of the balancers, which may ask. Required,
+	// unless health_checks is set.
+	Allow []string `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
+	// Further ones that may ask, and whose address no client gets: the health
+	// checks of a balancer that keeps the clients' addresses.
+	HealthChecks  []string `protobuf:"bytes,3,rep,name=health_checks,json=healthChecks,proto3" json:"health_checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,6 +290,13 @@ func (x *BalancerConfig) GetListen() string {
 func (x *BalancerConfig) GetAllow() []string {
 	if x != nil {
 		return x.Allow
+	}
+	return nil
+}
+
+func (x *BalancerConfig) GetHealthChecks() []string {
+	if x != nil {
+		return x.HealthChecks
 	}
 	return nil
 }
@@ -1638,10 +1649,11 @@ const file_roster_file_v1_agent_proto_rawDesc = "" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x15\n" +
-	"\x13_protect_peer_ports\">\n" +
+	"\x13_protect_peer_ports\"c\n" +
 	"\x0eBalancerConfig\x12\x16\n" +
 	"\x06listen\x18\x01 \x01(\tR\x06listen\x12\x14\n" +
-	"\x05allow\x18\x02 \x03(\tR\x05allow\"\xc8\b\n" +
+	"\x05allow\x18\x02 \x03(\tR\x05allow\x12#\n" +
+	"\rhealth_checks\x18\x03 \x03(\tR\fhealthChecks\"\xc8\b\n" +
 	"\fDaemonConfig\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06preset\x18\x02 \x01(\tR\x06preset\x12\x16\n" +

@@ -1245,6 +1245,7 @@ type ReportRenderer struct {
 	Unusable      []*v1.UnusableServers  `protobuf:"bytes,3,rep,name=unusable,proto3" json:"unusable,omitempty"`
 	PlainToNodes  bool                   `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	Risks         []*v1.BalancerRisk     `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
+	Addresses     []string               `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1310,6 +1311,13 @@ func (x *ReportRenderer) GetPlainToNodes() bool {
 func (x *ReportRenderer) GetRisks() []*v1.BalancerRisk {
 	if x != nil {
 		return x.Risks
+	}
+	return nil
+}
+
+func (x *ReportRenderer) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
 	}
 	return nil
 }
@@ -5863,13 +5871,14 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
-	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xcb\x01\n" +
+	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xe9\x01\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
-	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\"$\n" +
+	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
+	"\taddresses\x18\x06 \x03(\tR\taddresses\"$\n" +
 	"\x0eForgetRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xee\x01\n" +
 	"\x0eReportVerifier\x12\x12\n" +
