@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm/topology"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -19,6 +21,12 @@ func ForPresets(with topology.PresetOptions, nodes []*v1.Node) (topology.PresetO
 		if senders.Refused(n) == nil {
 			return n
 		}
-		return topology.Without(n, node.Outbound)
+		n = node.Copy(n)
+		n.Claims = proto.CloneOf(n.GetClaims())
+		// Without a name, the entry keeps the list from being empty, which would mean every service.
+		if sends := node.Claim(n, node.Outbound); sends != nil {
+			sends.Name = ""
+		}
+		return n
 	})
 }

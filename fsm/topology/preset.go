@@ -10,6 +10,7 @@ import (
 	"roster/internal/mail/service"
 	"roster/internal/slice"
 	"roster/proto/english"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/spelling"
 )
@@ -183,7 +184,7 @@ func (o PresetOptions) preset(model string, nodes []*v1.Node) (preset, error) {
 
 	t.Pools = slices.Concat(pools, o.taskPools(nodes))
 	for _, p := range further.pools {
-		p.Name = UnusedPoolName(p.GetName(), t.GetPools())
+		p.Name = naming.Unused(p.GetName(), slice.Map(t.GetPools(), (*v1.Pool).GetName))
 		t.Pools = append(t.Pools, p)
 	}
 	if o.RebalanceSessions && slices.Contains(Placed(t), "imap") {

@@ -169,18 +169,18 @@ func asAllowed(nodes []*v1.Node, t *v1.Topology, sendingRegions []string) []*v1.
 	return slice.Map(nodes, func(n *v1.Node) *v1.Node {
 		for _, s := range t.GetServices() {
 			if !location.Matches(n, s.GetRequires()) {
-				n = Without(n, s.GetName())
+				n = without(n, s.GetName())
 			}
 		}
 		if sendingRegions != nil && !slices.Contains(sendingRegions, n.GetRegion()) {
-			n = Without(n, service.Outbound)
+			n = without(n, service.Outbound)
 		}
 		return n
 	})
 }
 
-// Without returns what a preset reads of a node, as if that could not run a service.
-func Without(n *v1.Node, name string) *v1.Node {
+// without returns what a preset reads of a node, as if that could not run a service.
+func without(n *v1.Node, name string) *v1.Node {
 	claims := n.GetClaims().GetServices()
 	if len(claims) == 0 { // it can run every service
 		claims = slice.Map(KnownServices(), func(name string) *v1.ServiceClaim { return &v1.ServiceClaim{Name: name} })

@@ -19,7 +19,6 @@ import (
 	"strings"
 
 	"roster/fsm/schema"
-	"roster/internal/slice"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 	"roster/proto/strictyaml"
@@ -131,13 +130,4 @@ func PoolName(services []string) string {
 	_, _ = h.Write([]byte(name))
 	end := fmt.Sprintf("-%08x", h.Sum32())
 	return strings.TrimRight(name[:naming.MaxName-len(end)], "-") + end
-}
-
-// UnusedPoolName returns a name that none of some pools has: base, or base with a number.
-func UnusedPoolName(base string, others []*v1.Pool) string {
-	name := base
-	for n := 2; slice.Find(others, (*v1.Pool).GetName, name) != nil; n++ {
-		name = fmt.Sprint(base, "-", n)
-	}
-	return name
 }

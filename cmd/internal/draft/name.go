@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"roster/fsm/topology"
 	"roster/internal/slice"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -30,5 +30,5 @@ func shortName(services []string, others []*v1.Pool) string {
 			base = "mail"
 		}
 	}
-	return topology.UnusedPoolName(base, others)
+	return naming.Unused(base, slice.Map(others, (*v1.Pool).GetName))
 }

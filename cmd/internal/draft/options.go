@@ -13,7 +13,9 @@ import (
 	"roster/internal/mail/background"
 	"roster/internal/mail/service"
 	"roster/internal/node"
+	"roster/internal/slice"
 	"roster/internal/users/usergroup"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -58,7 +60,7 @@ func (o Options) addTaskPools(pools []*v1.Pool, nodes []*v1.Node) []*v1.Pool {
 		for _, store := range slices.Sorted(maps.Keys(byStore)) {
 			ids := byStore[store]
 			pool := background.Pool(task, len(ids))
-			pool.Name = topology.UnusedPoolName(pool.GetName(), pools)
+			pool.Name = naming.Unused(pool.GetName(), slice.Map(pools, (*v1.Pool).GetName))
 			if len(ids) < listing { // otherwise a new node needs no entry here
 				pool.Nodes = CompressIDs(ids)
 			}
