@@ -28,11 +28,7 @@ func SendersOf(t *v1.Topology, nodes []*v1.Node) Senders {
 	return Senders{Domains: domains, NeedPTR: len(domains) > 0 || slices.ContainsFunc(nodes, hasPTR)}
 }
 
-func hasPTR(n *v1.Node) bool {
-	s := node.Sender(n)
-	isOfPTR := func(f *v1.SenderFault) bool { return f.GetCheck() == v1.SenderCheck_SENDER_CHECK_PTR }
-	return len(s.GetAddresses()) > 0 && s.GetUnknown() == "" && !slices.ContainsFunc(s.GetFaults(), isOfPTR)
-}
+func hasPTR(n *v1.Node) bool { return node.Sender(n).GetHasPtr() }
 
 // Faults returns the failed checks of a node that count.
 func (s Senders) Faults(n *v1.Node) []*v1.SenderFault {

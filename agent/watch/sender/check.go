@@ -25,6 +25,7 @@ func (c Config) round(ctx context.Context, q question, last record) record {
 	if dns == nil {
 		dns = &resolver{servers: nameServers("/")}
 	}
+	withPTR := 0
 	for _, r := range (checker{dns, s.GetHelo(), q.Include}).all(ctx, s) {
 		key := fmt.Sprint(r.GetCheck(), " ", r.GetAddress(), " ", r.GetName())
 		if fix, known := last.Fixes[key]; r.err != nil && known {
@@ -36,8 +37,11 @@ func (c Config) round(ctx context.Context, q question, last record) record {
 		r.Fix = readable.Line(r.GetFix(), mostText)
 		if next.Fixes[key] = r.GetFix(); r.GetFix() != "" {
 			s.Faults = first(mostFaults, append(s.Faults, r.SenderFault))
+		} else if r.GetCheck() == v1.SenderCheck_SENDER_CHECK_PTR {
+			withPTR++
 		}
 	}
+	s.HasPtr = withPTR > 0 && withPTR == len(s.GetAddresses())
 	return next
 }
 

@@ -159,7 +159,7 @@ func TestResultsOutliveDNSTheDaemonAndTheAgent(t *testing.T) {
 		h, dir := goodHost(), t.TempDir()
 		delete(h.records, ptr)
 		r := run(t, h, dir)
-		if s := r.after(time.Hour); len(s.GetAddresses()) != 1 || len(s.GetFaults()) != 1 || s.GetFaults()[0].GetCheck() != v1.SenderCheck_SENDER_CHECK_PTR {
+		if s := r.after(time.Hour); len(s.GetAddresses()) != 1 || s.GetHasPtr() || len(s.GetFaults()) != 1 || s.GetFaults()[0].GetCheck() != v1.SenderCheck_SENDER_CHECK_PTR {
 			t.Fatal("without domains:", s)
 		}
 		r.hear("a.test")
