@@ -50,7 +50,10 @@ func (d *draft) do(env *storev1.Envelope) (*storev1.Result, error) {
 func (d *draft) outdated(env *storev1.Envelope) bool {
 	basis, c := env.GetPlanBasis(), env.GetCommand()
 	id := cmp.Or(c.GetActivateNode().GetId(), c.GetDrainNode().GetId())
-	return basis != nil && (basis.GetRevision() != d.revision() || basis.GetGeneration() != node.SetGeneration(d.nodes.get(id)))
+	if basis == nil {
+		return false
+	}
+	return basis.GetRevision() != d.revision() || basis.GetGeneration() != node.SetGeneration(d.nodes.get(id))
 }
 
 // dispatch calls the handler of a command. If there is no handler, the entry is

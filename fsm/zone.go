@@ -131,7 +131,10 @@ func (d *draft) changesZone() bool {
 	}
 	for id, after := range d.nodes.rows {
 		before := d.base.Node(id)
-		if before == nil || after == nil || !sameForZone(before, after) || d.since(schema.Third) && !sameVerdicts(before, after) {
+		if before == nil || after == nil || !sameForZone(before, after) {
+			return true
+		}
+		if d.since(schema.Third) && !sameVerdicts(before, after) {
 			return true
 		}
 		if d.since(schema.Sixth) && !sameOpener(before, after) {

@@ -47,7 +47,10 @@ func (c *cluster) registeredRule() *v1.Reason {
 func (c *cluster) stateCodes(i, k int) string {
 	var codes []string
 	for _, reason := range c.rules.Reasons(c.member(i, k)) {
-		if code := reason.Code; code >= eligible.MayNotSend || code.IsNodeState() && (code != eligible.Cordoned || !c.nodes[i].drained) {
+		code := reason.Code
+		cordonFollowsDrain := code == eligible.Cordoned && c.nodes[i].drained
+		wouldHarm := code >= eligible.MayNotSend
+		if wouldHarm || code.IsNodeState() && !cordonFollowsDrain {
 			codes = append(codes, code.String())
 		}
 	}

@@ -18,12 +18,13 @@ func mayNotSend(w *wave) rule[change] {
 	}
 	return rule[change]{check: func(c change) *refusal {
 		n := c.task.host.Node
+		resultMayBeOld := w.Revision > 0 && (senders.AwaitsCheck(n) || !c.task.host.heard)
 		for _, t := range append([]*task{c.task}, c.with...) {
 			switch fault := eligible.SendingBlocks(n, t.service, senders); {
 			case c.kind != v1.Action_ACTION_START:
 			case fault != nil:
 				return &refusal{why: reasons.OfSenderFault(fault, n.GetId()), temporary: true}
-			case w.Revision > 0 && (senders.AwaitsCheck(n) || !c.task.host.heard) && health.BeginsToSend(n, t.service):
+			case resultMayBeOld && health.BeginsToSend(n, t.service):
 				return &refusal{why: reasons.New(reasons.SenderUnchecked, "service", t.service, "node", n.GetId()), temporary: true}
 			}
 		}

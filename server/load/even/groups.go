@@ -93,7 +93,8 @@ func (c *cluster) settings(name string) *v1.Service {
 // the groups of users decide that. A proxy of the operator would send each client back to its node.
 func (c *cluster) isJudged(n *v1.Node, name string) bool {
 	traits, store := service.Of(name), node.Store(n, name)
-	isLong := traits.Long && !traits.Confirms && !node.Claim(n, name).GetUserProxy() || c.settings(name).GetRebalanceSessions()
+	couldMove := traits.Long && !traits.Confirms && !node.Claim(n, name).GetUserProxy()
+	isLong := couldMove || c.settings(name).GetRebalanceSessions()
 	keepsUsers := node.HasUsers(n, name) && usergroup.On(c.UserTable(store).GetGrouping())
 	return isLong && store != node.Local && !node.Unplaced(n, name) && !keepsUsers
 }
