@@ -68,6 +68,7 @@ func Records(c *v1.Traffic, domain string) []byte {
 		}
 		var lines []string
 		if b.GetService() == "smtp-inbound" {
+			text = append(text, "; This MX is in an unsigned zone, so senders use no DANE for it. With MTA-STS, first add it to your policy.\n"...)
 			lines = append(lines, fmt.Sprintf("%s %d IN MX 10 %s", domain, FixedTTL, p.name(b)))
 		}
 		for _, o := range offers {
