@@ -19,7 +19,7 @@ import (
 // to, such as names that match no node, and services that end.
 func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (notices []*v1.Reason) {
 	notices = slices.Concat(retainedMailboxes(target), c.AbandonedMailboxes(effective, target), c.alwaysOn(effective, target), c.fixedTasks(effective),
-		c.senders(effective, target), c.doubtfulSlots(target), c.unknownStores(effective), c.placesWithoutNodes(effective))
+		c.senders(effective, target), c.doubtfulSlots(target), c.unknownStores(effective), c.placesWithoutNodes(effective), c.standInsElsewhere(effective))
 	for _, p := range effective.GetPools() {
 		if unregistered := placement.UnregisteredIDs(p.GetExclude(), c.Nodes); len(unregistered) > 0 {
 			notices = append(notices, placement.NotRegistered(p.GetName(), "exclude", unregistered, c.Nodes))
@@ -43,6 +43,38 @@ func (c *Cluster) notices(effective *v1.Topology, target *placement.Target) (not
 		}
 	}
 	return notices
+}
+
+// standInsElsewhere names the services that a topology newly limits to some regions, although nodes of
+// other regions may stand in for them.
+func (c *Cluster) standInsElsewhere(effective *v1.Topology) []*v1.Reason {
+	services := slice.Filter(topology.Placed(effective), func(name string) bool {
+		regions := regionsOfPools(effective, name)
+		requires := slice.Find(effective.GetServices(), (*v1.Service).GetName, name).GetRequires()
+		mayStandIn := func(n *v1.Node) bool {
+			return node.Claim(n, name) != nil && location.Matches(n, requires) && !slices.Contains(regions, n.GetRegion())
+		}
+		return regions != nil && !slices.Equal(regions, regionsOfPools(c.Topology, name)) && slices.ContainsFunc(c.Nodes, mayStandIn)
+	})
+	if len(services) == 0 {
+		return nil
+	}
+	return []*v1.Reason{reasons.New(reasons.StandInsLeaveRegion, "services", reasons.List(services))}
+}
+
+// regionsOfPools returns the regions to which the pools of a service are limited, or nil if one of them is not.
+func regionsOfPools(t *v1.Topology, service string) (regions []string) {
+	for _, p := range t.GetPools() {
+		if !slices.Contains(p.GetServices(), service) {
+			continue
+		}
+		if p.GetWhere()["region"] == nil {
+			return nil
+		}
+		regions = append(regions, p.GetWhere()["region"].GetValues()...)
+	}
+	slices.Sort(regions)
+	return slices.Compact(regions)
 }
 
 // doubtfulSlots names the nodes that have a slot although they are down, or although their check has
