@@ -16,8 +16,8 @@ import (
 
 // addConsentFlags adds the flags that accept the consequences of a topology.
 func addConsentFlags(cmd *cobra.Command, given *consent.Given) {
-	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that leaves mailboxes without a node (their users cannot read mail), or uses over 20 % fewer nodes")
-	cmd.Flags().StringSliceVar(&given.End, "allow-end", nil, "allow a change that ends these services or this DNS zone; `names` are separated by commas")
+	cmd.Flags().BoolVar(&given.Stop, "allow-stop", false, "allow a change that uses over 20 % fewer nodes")
+	cmd.Flags().StringSliceVar(&given.End, "allow-end", nil, "allow a change after which no node serves these services, stores, local mailboxes or DNS names; the plan lists the `names`")
 	cmd.Flags().BoolVar(&given.Shortage, "allow-shortage", false, "allow a topology that needs more nodes than there are")
 	cmd.Flags().BoolVar(&given.BelowFloor, "allow-below-floor", false, "allow services to fall below their floors for a short time, if the plan says that this is necessary")
 }

@@ -86,7 +86,7 @@ func (q question) answer(model string) (*v1.ModelComparison, error) {
 		Waves:            uint32(len(plan.GetWaves())),
 		ExpectedDuration: plan.GetExpectedDuration(),
 		Needs:            plan.GetNeeds(),
-		EndedServices:    q.cluster.Removes(settled.Topology),
+		EndedServices:    plan.GetEnds(),
 	}
 	services := readyNodes(settled)
 	for _, s := range services {

@@ -3,8 +3,11 @@ package planner
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"roster/fsm/topology"
+	"roster/fsm/whatif"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,8 +25,9 @@ func TestAPresetHasUsersOnceADovecotHasItsGuard(t *testing.T) {
 func TestGeographicSendsOnlyFromRegionsWithPTRRecords(t *testing.T) {
 	nodes := topology.SampleNodes(10)
 	for _, n := range nodes {
-		sender := &v1.Sender{Addresses: []string{"192.0.2.1"}}
-		if n.GetRegion() != "a" {
+		n.Claims.Services = slice.Map(topology.KnownServices(), func(name string) *v1.ServiceClaim { return &v1.ServiceClaim{Name: name} })
+		sender := &v1.Sender{HasPtr: n.GetRegion() == "a"}
+		if !sender.GetHasPtr() {
 			sender.Faults = []*v1.SenderFault{{Check: v1.SenderCheck_SENDER_CHECK_PTR}}
 		}
 		n.Daemons = []*v1.DaemonReport{{Name: "postfix", Sender: sender}}
@@ -37,5 +41,16 @@ func TestGeographicSendsOnlyFromRegionsWithPTRRecords(t *testing.T) {
 	}
 	if !slices.Equal(regions, []string{"a"}) {
 		t.Errorf("these regions send: %v", regions)
+	}
+}
+
+func TestAModelThatLeavesAStoreWithoutANodeDoesNotFit(t *testing.T) {
+	nodes := must(topology.ParseNodes("nodes.yaml", []byte(`[{id: "a-[1-3]", services: [imap], storage: nfs-a}, {id: "b-[1-2]", services: [imap], storage: nfs-b}]`)))
+	current := must(topology.Parse("t.yaml", []byte(`{name: t, pools: [{name: a, services: [imap], all: true, nodes: ["a-[1-3]"]}, {name: b, services: [imap], all: true, nodes: ["b-[1-2]"]}]}`)))
+	c := must(whatif.Offline(nodes, current, time.Unix(1e9, 0)))
+	c.Written = current
+	unified := row(must(CompareModels(c, &v1.CompareModelsRequest{}, nil, never)), "unified")
+	if unified.GetFits() || !slices.Equal(unified.GetMoves().GetEndedServices(), []string{"nfs-b"}) {
+		t.Errorf("unified is %v", unified)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/internal/zone"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -43,7 +44,7 @@ func (c *Cluster) needs(effective *v1.Topology, target *placement.Target, plan *
 	if len(plan.GetEnds()) > 0 {
 		needs = append(needs, NeedAllowEnd)
 	}
-	if c.StopsMuch(effective, target) || c.abandonsWithoutConsent(effective, target) {
+	if c.StopsMuch(effective, target) {
 		needs = append(needs, NeedAllowStop)
 	}
 	if len(plan.GetBelowFloor()) > 0 {
@@ -89,13 +90,27 @@ func (c *Cluster) Removes(effective *v1.Topology) []string {
 	return slices.DeleteFunc(topology.Placed(c.Topology), func(service string) bool { return slices.Contains(after, service) })
 }
 
-// ends lists the services that a topology no longer places, and the zone if it no longer has that.
-func (c *Cluster) ends(effective *v1.Topology) []string {
-	ends, zone := c.Removes(effective), c.Topology.GetDns().GetZone()
-	if zone != "" && naming.Absolute(zone) != naming.Absolute(effective.GetDns().GetZone()) {
-		ends = append(ends, zone)
+// ends lists what no node serves under a topology, and does now. Clients or senders depend on each of these.
+func (c *Cluster) ends(effective *v1.Topology, target *placement.Target) []string {
+	if effective == c.Topology {
+		return nil
 	}
-	return ends
+	return slices.Concat(c.Removes(effective), c.abandonedPlaces(effective, target), endedNames(c.Topology, effective))
+}
+
+// endedNames lists the zone, or else its name for SPF, if a topology no longer has it.
+func endedNames(before, after *v1.Topology) []string {
+	name := before.GetDns().GetZone()
+	hasSPF := func(t *v1.Topology) bool { return len(health.SenderDomains(t)) > 0 }
+	switch {
+	case name == "":
+		return nil
+	case naming.Absolute(name) != naming.Absolute(after.GetDns().GetZone()):
+		return []string{name}
+	case hasSPF(before) && !hasSPF(after):
+		return []string{zone.SPFName(before.GetDns())} // an SPF record that includes it would be invalid
+	}
+	return nil
 }
 
 // StopsMuch reports whether a topology uses over MostStops percent fewer nodes than serve now. The other

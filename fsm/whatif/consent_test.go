@@ -9,6 +9,8 @@ import (
 	"roster/fsm/rollout"
 	"roster/fsm/topology"
 	"roster/fsm/whatif"
+	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -77,5 +79,39 @@ func TestOnlyADangerousChangeNeedsConsent(t *testing.T) {
 		if err != nil || !slices.Equal(plan.GetNeeds(), want.needs) || !slices.Equal(plan.GetEnds(), want.ends) {
 			t.Errorf("%s needs %v, and ends %v: %v", after, plan.GetNeeds(), plan.GetEnds(), err)
 		}
+	}
+}
+
+func TestTheNameForSPFEndsOnlyWithConsent(t *testing.T) {
+	const rest = "name: a\npools: [{name: all, services: [smtp-outbound], all: true}]\ndns: {zone: z.test}\n"
+	nodes := []*v1.Node{{Id: "n-1"}}
+	c, err := whatif.Offline(nodes, parsed(t, rest+"services: [{name: smtp-outbound, domains: [example.org]}]"), time.Unix(1e9, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if plan, err := c.Plan(parsed(t, rest)); err != nil || !slices.Equal(plan.GetEnds(), []string{"_spf.z.test"}) {
+		t.Errorf("it ends %v: %v", plan.GetEnds(), err)
+	}
+}
+
+func TestAPlanSaysOnceThatStandInsMayLeaveARegion(t *testing.T) {
+	const inA = "name: a\npools: [{name: a, services: [imap], count: 1, where: {region: a}}]\n"
+	says := func(before, after string) bool {
+		c, err := whatif.Offline(topology.SampleNodes(10), parsed(t, before), time.Unix(1e9, 0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := c.Plan(parsed(t, after))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return slice.Find(plan.GetNotices(), (*v1.Reason).GetCode, reasons.StandInsLeaveRegion) != nil
+	}
+	const anywhere = "name: a\npools: [{name: a, services: [imap], count: 1}]\n"
+	if !says(anywhere, inA) {
+		t.Error("a new limit to a region has no notice")
+	}
+	if says(inA, inA+"policy: {down_after: 20s}") || says(anywhere, inA+"services: [{name: imap, requires: {region: a}}]") {
+		t.Error("the notice is repeated, or stays beside `requires`")
 	}
 }

@@ -45,7 +45,7 @@ func (c *Cluster) judged(plan *v1.Plan, effective *v1.Topology, target *placemen
 	if err != nil {
 		return nil, err
 	}
-	plan.Ends = c.ends(effective)
+	plan.Ends = c.ends(effective, target)
 	plan.Notices, plan.Needs = slices.Concat(c.notices(effective, target), ofUsers, ofDNS), c.needs(effective, target, plan)
 	if plan.Unkept, err = c.BrokenPromises(effective); err != nil {
 		return nil, err

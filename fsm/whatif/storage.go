@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -80,14 +81,17 @@ func (c *Cluster) AbandonedMailboxes(effective *v1.Topology, target *placement.T
 	return unreachable(c.abandoned(effective, target))
 }
 
-// abandonsWithoutConsent reports whether a target abandons mailboxes, other than by a drain that
-// `floor: 0` allows.
-func (c *Cluster) abandonsWithoutConsent(effective *v1.Topology, target *placement.Target) bool {
-	floors := floor.Advance(nil, effective, nil, nil)
-	return slices.ContainsFunc(c.abandoned(effective, target), func(m health.Group) bool {
-		ends := slices.Contains(c.Removes(effective), m.Service) // that has its own consent
-		return !ends && !health.OnlyNodeMayLeave(m, floors[m.Service], c.Nodes, node.HasDrain)
-	})
+// abandonedPlaces lists the stores, and the nodes with local mailboxes, that a target abandons. It leaves out
+// services that end everywhere, and a drain that `floor: 0` allows.
+func (c *Cluster) abandonedPlaces(effective *v1.Topology, target *placement.Target) (places []string) {
+	floors, removed := floor.Advance(nil, effective, nil, nil), c.Removes(effective)
+	for _, m := range c.abandoned(effective, target) {
+		if !slices.Contains(removed, m.Service) && !health.OnlyNodeMayLeave(m, floors[m.Service], c.Nodes, node.HasDrain) {
+			places = append(places, cmp.Or(m.Node, m.Store))
+		}
+	}
+	slices.SortFunc(places, placement.Compare)
+	return slices.Compact(places)
 }
 
 func (c *Cluster) abandoned(effective *v1.Topology, target *placement.Target) []health.Group {

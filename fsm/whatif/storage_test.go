@@ -108,7 +108,7 @@ func TestAPlanNamesMailboxesThatExistOnSomeNodesOnlyAndLeavesThemThere(t *testin
 		result := slices.DeleteFunc(reasons.Keys(plan.GetNotices()), func(key string) bool {
 			return !strings.HasPrefix(key, reasons.DataOnNodes) && !strings.HasPrefix(key, reasons.StoreNotServed)
 		})
-		if got := strings.Join(result, "; "); got != row.result || row.ends != (slices.Contains(plan.GetNeeds(), NeedAllowStop) || slices.Contains(plan.GetEnds(), "imap")) {
+		if got := strings.Join(result, "; "); got != row.result || row.ends != slices.Contains(plan.GetNeeds(), NeedAllowEnd) {
 			t.Errorf("%s: %q, needs %v, want %q", name, got, plan.GetNeeds(), row.result)
 		}
 		for _, w := range plan.GetWaves() {
@@ -248,7 +248,7 @@ pools:
 			t.Fatal(err)
 		}
 		plan, err := drained.Plan(parsed(t, pools+c.more+"policy: {drain_delay: 1s}\n"))
-		if err != nil || slices.Contains(plan.GetNeeds(), NeedAllowStop) == c.want {
+		if err != nil || slices.Contains(plan.GetNeeds(), NeedAllowEnd) == c.want {
 			t.Errorf("%s: the plan needs %v, %v", name, plan.GetNeeds(), err)
 		}
 	}

@@ -77,7 +77,10 @@ func approveAll[Request, Response any](w *world, m method[Request, Response], re
 func (w *world) mayEnd() (names []string) {
 	w.locked(func() {
 		if w.state().Cluster().GetSchema() >= schema.Sixth {
-			names = append(slices.Clone(w.story.Cluster.Services), story.Zone)
+			names = append(slices.Clone(w.story.Cluster.Services), story.Zone, "_spf."+story.Zone)
+			for _, h := range w.hosts {
+				names = append(names, h.ID, h.Store)
+			}
 		}
 	})
 	return names

@@ -103,9 +103,10 @@ func (p *Planner) checkTopology(state *fsm.State, c *storev1.ApplyTopology, now 
 		return refuseFor(why, "%s: %s; %s; to accept the shortage, use --allow-shortage", explain.ShortageCause(plan),
 			strings.TrimRight(shortageSentence(c.GetFileName(), plan), "."), shortageFix(plan, cluster.Blockers(effective)))
 	case consent.NeedsAllowEnd:
-		return refuseFor(why, "this topology ends %s; fix: keep that in the file, or use --allow-end %s", english.And(plan.GetEnds()), strings.Join(plan.GetEnds(), ","))
+		return refuseFor(why, "with this topology, no node serves %s any more; fix: change the topology, or use --allow-end %s", english.Or(plan.GetEnds()), strings.Join(plan.GetEnds(), ","))
 	case consent.NeedsAllowStop:
-		return refuseFor(why, "this topology %s; fix: change the topology, or use --allow-stop", stopSentence(cluster, effective, placed.target))
+		unused, serving := cluster.Stopped(effective, placed.target)
+		return refuseFor(why, "this topology leaves %d of the %d serving nodes unused, more than %d %%; fix: change the topology, or use --allow-stop", unused, serving, whatif.MostStops)
 	case consent.Survives:
 		return refuseFor(why, "the cluster would not survive every loss that `survives` lists: %s; change the pools or nodes, or lower `survives`",
 			strings.TrimRight(joinFirst(reasons.Texts(plan.GetUnkept())), "."))

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"roster/fsm/placement"
-	"roster/fsm/whatif"
 	"roster/internal/explain"
 	"roster/internal/slice"
 	"roster/proto/english"
@@ -65,15 +63,6 @@ func belowFloorSentence(plan *v1.Plan) string {
 		sentences = append(sentences, fmt.Sprintf("in wave %d, %s is ready on %s%s, below its floor of %d: %s", g.GetWave(), g.GetService(), english.Count(g.GetReady(), "node"), where, g.GetFloor(), strings.TrimRight(reasons.Text(g.GetReason()), ".")))
 	}
 	return joinFirst(sentences)
-}
-
-// stopSentence says which services a topology would stop. The operator must allow that.
-func stopSentence(c *whatif.Cluster, effective *v1.Topology, target *placement.Target) string {
-	if left := c.AbandonedMailboxes(effective, target); len(left) > 0 {
-		return "stops services whose mailboxes no other node serves: " + joinFirst(reasons.Texts(left))
-	}
-	stopped, serving := c.Stopped(effective, target)
-	return fmt.Sprintf("leaves %d of the %d serving nodes unused, more than %d %%", stopped, serving, whatif.MostStops)
 }
 
 // shortageFix returns advice for resolving a shortage. drained are the drained nodes that

@@ -246,7 +246,7 @@ func NeedFlag(ends []string, need string) string {
 func NeedWhy(plan *v1.Plan, need string) string {
 	switch need {
 	case whatif.NeedAllowStop:
-		return fmt.Sprintf("it uses over %d %% fewer nodes, or stops the last node that serves certain mailboxes", whatif.MostStops)
+		return fmt.Sprintf("it uses over %d %% fewer nodes", whatif.MostStops)
 	case whatif.NeedAllowEnd:
 		return "it ends " + english.And(plan.GetEnds())
 	case whatif.NeedAllowShortage:
