@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/node"
 	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
@@ -97,9 +98,18 @@ func normalizeClaim(s *v1.ServiceClaim) (*v1.ServiceClaim, error) {
 	}
 	return &v1.ServiceClaim{
 		Name: interned(s.GetName()), ChangeMode: mode, Daemon: interned(s.GetDaemon()),
-		Storage: s.GetStorage(), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(), Task: s.GetTask(), UserProxy: s.GetUserProxy(),
+		Storage: storageOf(s), LocalQueue: s.GetLocalQueue(), AlwaysOn: s.GetAlwaysOn(), Task: s.GetTask(), UserProxy: s.GetUserProxy(),
 		Endpoints: s.GetEndpoints(), Driver: s.GetDriver(), NeverStop: s.GetNeverStop(), DeliversTo: s.GetDeliversTo(),
 	}, nil
+}
+
+// storageOf returns the store of a claim. No other node can take the clients of an MTA that delivers to its
+// own disk. Members derive that, so that it begins with the schema that has `delivers_to` and can undo it.
+func storageOf(s *v1.ServiceClaim) string {
+	if s.GetDeliversTo() == node.Local && len(s.GetEndpoints()) > 0 {
+		return node.Local
+	}
+	return s.GetStorage()
 }
 
 // interned returns a text in memory that equal texts share. Thousands of nodes have the same names,

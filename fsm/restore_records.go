@@ -104,6 +104,7 @@ func (l *loader) takeNode(n *v1.Node) error {
 		checkSorted("assignment", n.GetAssignments(), (*v1.Assignment).GetService),
 		checkSorted("backoff", n.GetBackoffs(), (*v1.Backoff).GetService),
 		checkSorted("data", n.GetLocalData(), func(service string) string { return service }),
+		checkSorted("kept service", n.GetKeptServices(), func(service string) string { return service }),
 		checkSorted("report", n.GetReports(), (*v1.ServiceReport).GetService),
 	); err != nil {
 		return err

@@ -93,6 +93,9 @@ func (d *draft) raiseSchema() {
 	if reads <= d.cluster.GetSchema() {
 		return
 	}
+	if d.cluster.GetSchema() < schema.Sixth && reads >= schema.Sixth {
+		d.keepServices()
+	}
 	d.cluster = proto.CloneOf(d.cluster)
 	d.cluster.Schema = reads
 	d.emit(&v1.Event{Kind: EventClusterSchema, Message: reasons.OfEvent(EventClusterSchema, "schema", reasons.Number(reads))})

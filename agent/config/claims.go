@@ -34,9 +34,6 @@ func Claims(c Config, modes map[string]ChosenMode) *v1.NodeClaims {
 				claim.Storage, claim.UserProxy = d.GetStorage(), d.GetUserProxy()
 			}
 			claim.DeliversTo = c.Deliveries[NameOf(d)]
-			if claim.GetDeliversTo() == LocalStorage && len(s.GetEndpoints()) > 0 {
-				claim.Storage = LocalStorage // no other node can take the clients of this port
-			}
 			for _, e := range s.GetEndpoints() {
 				claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{
 					Service: s.GetName(), Node: c.Node, Host: e.GetHost(), Port: e.GetPort(), Path: e.GetPath(),
