@@ -100,7 +100,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 }
 
 func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
-	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 6 { // Leaves changes only weights, and DNS has none
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 7 { // Leaves changes only weights, and DNS has none
 		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/traffic/dns must set it", fields)
 	}
 	b := published(t)

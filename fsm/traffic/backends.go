@@ -15,6 +15,16 @@ import (
 // Answer returns the backends of all services that are assigned or in a pool, and what DNS needs
 // beside them. The caller adds the members and the serial.
 func (r *Rule) Answer() *v1.Traffic {
+	answer := &v1.Traffic{Backends: r.backends(), FormerBackends: r.formerBackends(), Dns: r.Topology.GetDns(), Regions: r.regions()}
+	if len(health.SenderDomains(r.Topology)) > 0 {
+		// Nodes that fail their checks are listed too, since they pass SPF only then.
+		addresses := slices.Concat(slice.Map(node.WithoutUnplaced(r.Nodes), node.SenderAddresses)...)
+		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
+	}
+	return answer
+}
+
+func (r *Rule) backends() (all []*v1.Backend) {
 	nodes := make(map[health.Group][]*v1.Node)
 	for _, n := range r.Nodes {
 		for _, claim := range n.GetClaims().GetServices() {
@@ -23,7 +33,7 @@ func (r *Rule) Answer() *v1.Traffic {
 			}
 		}
 	}
-	answer, stores := &v1.Traffic{Dns: r.Topology.GetDns(), Regions: r.regions()}, r.storesOfPools()
+	stores := r.storesOfPools()
 	for _, service := range slices.Sorted(maps.Keys(stores)) {
 		for _, named := range withAliases(stores[service].names(service, r.Topology, nodes), nodes) {
 			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.Store}
@@ -31,15 +41,10 @@ func (r *Rule) Answer() *v1.Traffic {
 				b.Servers = append(b.Servers, r.server(n, service))
 			}
 			b.MixesUsers = health.OpenersWithoutGroups(nodes[named.Group]).Mixes(named.Store) != nil
-			answer.Backends = append(answer.Backends, b)
+			all = append(all, b)
 		}
 	}
-	if len(health.SenderDomains(r.Topology)) > 0 {
-		// Nodes that fail their checks are listed too, since they pass SPF only then.
-		addresses := slices.Concat(slice.Map(node.WithoutUnplaced(r.Nodes), node.SenderAddresses)...)
-		answer.SenderAddresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
-	}
-	return answer
+	return all
 }
 
 func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {

@@ -27,6 +27,9 @@ func dividedServices(nodes []*v1.Node) map[string]bool {
 
 // backendOf returns the group whose backend has a service of a node. A backend never mixes stores.
 func (r *Rule) backendOf(n *v1.Node, service string) health.Group {
+	if r.ignoresKeptDeliveries && isKeptMTA(n, service) {
+		return health.Group{Service: service}
+	}
 	g := health.GroupOf(n, service)
 	if store := node.Claim(n, service).GetDeliversTo(); r.divided[service] && isShared(store) {
 		g.Store = store

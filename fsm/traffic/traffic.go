@@ -27,6 +27,8 @@ type Cluster struct {
 	Former []*storev1.FormerPlace
 	// Leaves reports whether planned work drains a service on a node later. It may be nil.
 	Leaves func(node, service string) bool
+	// Schema is that of the cluster. 0 stands for the newest.
+	Schema uint32
 }
 
 // Rule answers for one state of a cluster. It never changes.
@@ -39,11 +41,13 @@ type Rule struct {
 	further map[nodeOfStore]bool
 	// divided is the result of dividedServices.
 	divided map[string]bool
+	// ignoresKeptDeliveries makes a copy of the rule group the MTAs as before schema 6.
+	ignoresKeptDeliveries bool
 }
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	return &Rule{c, health.Count(c.Nodes), sharesOf(c), furtherDovecots(c), dividedServices(c.Nodes)}
+	return &Rule{Cluster: c, Peers: health.Count(c.Nodes), shares: sharesOf(c), further: furtherDovecots(c), divided: dividedServices(c.Nodes)}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service

@@ -25,6 +25,8 @@ type publisher struct {
 	backends, clashes []backend
 	// aliases are the backends under their further names.
 	aliases []backend
+	// former are the backends from before an upgrade, under each of their names. They keep these names.
+	former []backend
 	// oneHost is true if no endpoint has an address that other hosts reach, as in a test cluster.
 	// Only then are loopback addresses published.
 	oneHost bool
@@ -66,6 +68,11 @@ func newPublisher(c *v1.Traffic) *publisher {
 		}
 	}
 	p.addAliases(taken)
+	for _, b := range c.GetFormerBackends() {
+		for _, name := range append([]string{b.GetName()}, b.GetAliases()...) {
+			p.former = append(p.former, backend{b, label(name)})
+		}
+	}
 	return p
 }
 

@@ -54,7 +54,7 @@ func Build(c *v1.Traffic) *Zone {
 	for _, region := range c.GetRegions() {
 		regions[region] = label(region)
 	}
-	for _, b := range slices.Concat(p.backends, p.aliases) {
+	for _, b := range slices.Concat(p.backends, p.aliases, p.former) { // a later one replaces the addresses of a name
 		p.addNames(z, b, regions)
 	}
 	z.addNameServers(p.dns, c.GetMembers())

@@ -37,12 +37,13 @@ const (
 var otherKind = kind{effect: reasons.EffectUnknown, command: "roster status --all", onlyWithoutAdvice: true}
 
 var kinds = map[string]kind{
-	reasons.SeriesConflict: {effect: reasons.EffectMailAtRisk, command: getNode},
-	reasons.UsersMixed:     {effect: reasons.EffectMailAtRisk, command: agentCheck},
-	reasons.NoCertificates: {effect: reasons.EffectExposed},
-	reasons.StorageMissing: {effect: reasons.EffectMailAtRisk, command: agentCheck},
-	reasons.SenderFault:    {effect: reasons.EffectMailWaits, command: agentCheck},
-	reasons.MailStalls:     {effect: reasons.EffectMailWaits},
+	reasons.SeriesConflict:  {effect: reasons.EffectMailAtRisk, command: getNode},
+	reasons.UsersMixed:      {effect: reasons.EffectMailAtRisk, command: agentCheck},
+	reasons.NoCertificates:  {effect: reasons.EffectExposed},
+	reasons.StorageMissing:  {effect: reasons.EffectMailAtRisk, command: agentCheck},
+	reasons.NameMixesStores: {effect: reasons.EffectMailAtRisk},
+	reasons.SenderFault:     {effect: reasons.EffectMailWaits, command: agentCheck},
+	reasons.MailStalls:      {effect: reasons.EffectMailWaits},
 
 	reasons.DaemonTrustsBalancer:  {effect: reasons.EffectExposed},
 	reasons.OldPortTrustsBalancer: {effect: reasons.EffectExposed},

@@ -35,7 +35,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.members(), t.missingAuthority(),
 		t.lossesOfNodes(), t.agents(), t.identities(),
 		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
-		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(),
+		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(), t.mixedNames(),
 		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), trustedBalancers(f.nodes), balancerRisks(in.State), t.zone(),
 		t.shortages(), t.emptyPlaces(),
 

@@ -13,3 +13,6 @@ func (t *sources) guessedStores() []*problem {
 	}
 	return some(present(health.GuessedStores(t.f.nodes, isPlaced)), fault)
 }
+
+// mixedNames returns the names in DNS that lead to MTAs with different mailboxes.
+func (t *sources) mixedNames() []*problem { return some(present(t.f.traffic.MixedNames()), fault) }
