@@ -48,6 +48,11 @@ func (t *sources) lossOfHosts() *loss {
 			l.Fix.Step = reasons.With(run(watchStatus), powerOn)
 		}
 	}
+	if blocked := slice.Find(down.GetDetails(), (*v1.Reason).GetCode, reasons.DovecotMayRun); blocked != nil {
+		why, next := reasons.CutFix(blocked)
+		l.Actions, l.Fix.Step = append(l.Actions, why), next
+		return l
+	}
 	l.Actions = append(l.Actions, replacements(down)...)
 	return l
 }
@@ -101,7 +106,9 @@ func (t *sources) downReason() *v1.Reason {
 		reasons.With(r, reasons.New(reasons.SlotGivenAway, gone.args()...))
 	}
 	mayRemove := t.canAct() && len(atStake) == 0 && t.s.GetSafeMode() == nil
-	if mayRemove && !hasStrandedMail(lost[0]) {
+	if blocked := t.blockingDovecot(); blocked != nil && t.s.GetSafeMode() == nil {
+		reasons.With(r, blocked)
+	} else if mayRemove && !hasStrandedMail(lost[0]) {
 		reasons.With(r, reasons.New(reasons.FixRemoveNode, "node", lost[0].GetId()))
 	}
 	return r

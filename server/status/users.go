@@ -122,6 +122,26 @@ func (t *sources) mayOpenOthers(id string) bool {
 	})
 }
 
+// blockingDovecot returns why no spare replaces a node that is down, if that is its Dovecot. It may return nil.
+func (t *sources) blockingDovecot() *v1.Reason {
+	unguarded := eligible.UnguardedStores(t.f.traffic.Topology, t.f.nodes)
+	for _, store := range unguarded.Stores() {
+		openers := unguarded.Openers[store]
+		if len(openers) != 1 || !t.f.isLost(openers[0]) {
+			continue
+		}
+		isSpare := func(n *v1.Node) bool {
+			return node.Live(n) && slices.ContainsFunc(openers[0].GetAssignments(), func(a *v1.Assignment) bool {
+				return health.OpenedStore(n, a.GetService()) == store
+			})
+		}
+		if slices.ContainsFunc(t.f.nodes, isSpare) {
+			return reasons.New(reasons.DovecotMayRun, "node", openers[0].GetId())
+		}
+	}
+	return nil
+}
+
 // mixedUsers returns the stores on which several Dovecots can open one mailbox.
 func (t *sources) mixedUsers() []*problem {
 	var mixed []*v1.Reason
