@@ -153,6 +153,7 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 	if r.GetFenceTimeout().CheckValid() != nil {
 		r.FenceTimeout = nil
 	}
+	r.Sources = cleanTexts(r.GetSources(), usergroup.MaxSources, MaxText)
 	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
 	if g := r.GetGuard(); g != nil {
 		g.Fault, g.Unknown, g.Untrusted = clip(g.GetFault()), clip(g.GetUnknown()), cleanTexts(g.GetUntrusted(), maxPeers, MaxText)

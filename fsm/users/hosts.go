@@ -35,9 +35,14 @@ func (t *table) admit() {
 		if h.GetTicket() != r.GetTicket() || h.GetOff() {
 			t.await(h)
 		}
+		sources := r.GetSources()
+		if len(sources) == 0 { // as just after the start of an agent
+			sources = h.GetSources()
+		}
 		h.node, h.report = n, r
 		h.UserHost = &v1.UserHost{
 			Node: n.GetId(), Instance: n.GetInstance(), Ticket: r.GetTicket(), Address: r.GetAddress(), Guarded: h.server().Guarded(), AwaitedVersion: h.GetAwaitedVersion(),
+			Sources: sources,
 		}
 	}
 	if outdated {

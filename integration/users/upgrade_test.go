@@ -19,6 +19,10 @@ func TestAClusterWithUsersUpgradesHostByHost(t *testing.T) {
 	onBothVersions(t, smallDemand, func(s *fixture, root string) {
 		site.Exec(s.t, "install", s.current, s.shared+"/bin/current")
 		s.addNodes(root, 3)
+		for _, h := range s.nodes { // as the guide of that release says
+			h.addTo("/etc/roster/agent.yaml", "protect_peer_ports: true")
+			h.sh("systemctl restart roster-agent")
+		}
 		s.turnOn()
 		s.start(netns.Hub)
 		s.awaitOK()

@@ -2,6 +2,7 @@ package users
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 
@@ -28,10 +29,28 @@ func TestOpenPeerPortsKeepUsersOffAndStopNoServer(t *testing.T) {
 	}
 }
 
-func TestTheFirstRulesNeedAWayToThePeersFromTheOwnAddress(t *testing.T) {
-	for own, works := range map[string]bool{"127.0.0.1:7430": true, "127.0.0.3:7430": false} {
-		if err := dialsFromOwnAddress(own, []string{"127.0.0.1:7440", "no address"}); (err == nil) != works {
-			t.Errorf("%s: %v", own, err)
-		}
+func TestTheFirstRulesWaitForTheAddressesOfAllPeers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := start(t, t.TempDir(), "first")
+		h.after(h.table(1, 128), func() {
+			refusal := admitPeers(Config{}, OpenPeerPorts(t.TempDir()))(t.Context(), Peers{Unknown: h.unknown}, true)
+			if h.unknown == nil || !errors.Is(refusal, h.unknown) {
+				t.Errorf("host b has not named its addresses, and the first rules give %v", refusal)
+			}
+		})
+		table := h.table(2, 128)
+		table.Hosts[1].Sources = []string{"192.0.2.2"}
+		h.after(table, func() {
+			if h.unknown != nil || !slices.Contains(h.admitted, "192.0.2.2") {
+				t.Errorf("it admits %v, and waits for %v", h.admitted, h.unknown)
+			}
+		})
+	})
+}
+
+func TestAHostWithASecondaryAddressNamesItsPrimaryOneToo(t *testing.T) {
+	got := sourcesFor("127.0.0.3:7430", []string{"127.0.0.1:7440", "127.0.0.9", "no address"})
+	if !slices.Equal(got, []string{"127.0.0.1", "127.0.0.3"}) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"roster/agent/host/hosttool"
@@ -32,7 +32,7 @@ func OpenPeerPorts(dir string) *PeerPorts {
 }
 
 // Admit refuses new connections to a number of ports, unless they come from this host or from a peer. own
-// and peers are IP addresses with the first port. It starts no process while nothing has changed.
+// is an IP address with the first port, and peers may lack the port. It starts no process while nothing has changed.
 func (t *PeerPorts) Admit(ctx context.Context, own string, ports int, peers []string) error {
 	first, err := netip.ParseAddrPort(own)
 	if err != nil {
@@ -68,45 +68,32 @@ table inet %[1]s {
 `
 
 func (t *PeerPorts) rulesFor(first netip.AddrPort, ports int, peers []string) []byte {
-	own, family := plain(first), "ip6"
+	own, family := plain(first.Addr()), "ip6"
 	if own.Is4() {
 		family = "ip"
 	}
 	admitted := []string{own.String()}
 	for _, peer := range peers {
-		a, err := netip.ParseAddrPort(peer) // an error is the fault of that node
-		if err == nil && plain(a).Is4() == own.Is4() && plain(a) != own {
-			admitted = append(admitted, plain(a).String())
+		a, err := ipOf(peer) // an error is the fault of that node
+		if err == nil && a.Is4() == own.Is4() && !slices.Contains(admitted, a.String()) {
+			admitted = append(admitted, a.String())
 		}
 	}
 	last := min(int(first.Port())+ports-1, math.MaxUint16)
 	return fmt.Appendf(nil, peerRulesFormat, t.name, family, own, first.Port(), last, strings.Join(admitted, ", "))
 }
 
-// dialsFromOwnAddress checks that this host reaches its peers from the address that their rules admit. If it
-// does not, the peers probably do not either. It sends no packet.
-func dialsFromOwnAddress(own string, peers []string) error {
-	first, _ := netip.ParseAddrPort(own) // Admit reports the error
-	for _, peer := range peers {
-		to, err := netip.ParseAddrPort(peer)
-		if err != nil || !first.IsValid() {
-			continue
-		}
-		route, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
-		if err != nil {
-			continue // no session takes that way
-		}
-		from, _ := netip.ParseAddrPort(route.LocalAddr().String())
-		_ = route.Close()
-		if plain(from) != plain(first) {
-			return diagnosis.Errorf("this host reaches %s from %s, and not from its peer address; fix: give all nodes a `peer_address` in one network", plain(to), plain(from))
-		}
+// ipOf returns the IP address in a text that may have a port too.
+func ipOf(text string) (netip.Addr, error) {
+	if a, err := netip.ParseAddrPort(text); err == nil {
+		return plain(a.Addr()), nil
 	}
-	return nil
+	a, err := netip.ParseAddr(text)
+	return plain(a), err
 }
 
 // plain returns an IP address without its zone, which may contain any text.
-func plain(a netip.AddrPort) netip.Addr { return a.Addr().Unmap().WithZone("") }
+func plain(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
 // changed reports whether another program has changed or deleted the table.
 func (t *PeerPorts) changed(ctx context.Context) bool {

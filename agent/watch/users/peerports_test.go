@@ -54,6 +54,8 @@ func TestOnlyPeersAndTheHostItselfAreAdmitted(t *testing.T) {
 		want(true, self, "7430")
 		admit(peer, other)
 		want(true, other.Dial, "7430")
+		must(table.Admit(t.Context(), net.JoinHostPort(own, "7430"), 6, []string{"192.0.2.1:7430", other.Address, other.IPv6}))
+		want(true, other.Dial, "7430") // its peer address is not the one from which it connects
 		admit(peer)
 		admit(peer)
 		want(true, peer.Dial, "7430", "7435")

@@ -45,9 +45,11 @@ type Config struct {
 	FenceTimeout time.Duration
 	// Ports is the number of the server's ports for peers, which begin at Address.
 	Ports int
-	// Admit lets only the hosts with some addresses reach them. inUse is false while the server's config lacks
+	// Admit lets only some hosts reach them. inUse is false while the server's config lacks
 	// those ports. It is called once a second, and may be nil.
-	Admit func(ctx context.Context, addresses []string, inUse bool) error
+	Admit func(ctx context.Context, peers Peers, inUse bool) error
+	// Sources returns the IP addresses from which the host with one address connects to others. It may be nil.
+	Sources func(own string, peers []string) []string
 	// Calls is for the server. It returns what each MTA of the host calls.
 	Calls func(context.Context) []usergroup.Calls
 	// Set returns the agent's newest set, or nil.
@@ -184,6 +186,9 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 	if k.cfg.Admit != nil {
 		looks = append(looks, k.admit)
+	}
+	if k.cfg.Sources != nil {
+		looks = append(looks, k.findSources)
 	}
 	for _, look := range looks {
 		wait.Go(func() {

@@ -31,6 +31,7 @@ type host struct {
 	admitted     []string
 	stuck        usergroup.Set
 	noFirewall   error
+	unknown      error
 	fences       int
 	hangs        bool
 	// routing is how long Route takes.
@@ -93,8 +94,8 @@ func start(t *testing.T, dir, boot string) *host {
 		Report: func(r *v1.UserReport, closed error, needed bool) {
 			h.with(func() { h.last, h.closed, h.needed = r, closed, needed })
 		},
-		Admit: func(_ context.Context, addresses []string, _ bool) (err error) {
-			h.with(func() { h.admitted, err = addresses, h.noFirewall })
+		Admit: func(_ context.Context, peers Peers, _ bool) (err error) {
+			h.with(func() { h.admitted, h.unknown, err = peers.Addresses, peers.Unknown, h.noFirewall })
 			return err
 		},
 		Fence: func(ctx context.Context, _ string) error {

@@ -55,6 +55,9 @@ func open(d watch.Daemon) watch.Watcher {
 	if len(d.Host.Fence) == 0 {
 		c.Fence = nil
 	}
+	if c.Ports > 0 {
+		c.Sources = sourcesFor
+	}
 	if d.Host.ProtectPeerPorts {
 		c.Admit = admitPeers(c, OpenPeerPorts(d.Host.Dir))
 	}
@@ -87,19 +90,16 @@ func callsOf(callers []mailserver.Caller) func(context.Context) []usergroup.Call
 
 // admitPeers returns the value of Config.Admit. It also acts on a node that only observes, since the ports
 // come from Roster's own part of the config.
-func admitPeers(c Config, table *PeerPorts) func(context.Context, []string, bool) error {
-	return func(ctx context.Context, addresses []string, inUse bool) error {
-		if table.Saved() { // old rules would refuse a new node
-			return table.Admit(ctx, c.Address, c.Ports, addresses)
-		}
-		if !inUse {
+func admitPeers(c Config, table *PeerPorts) func(context.Context, Peers, bool) error {
+	return func(ctx context.Context, peers Peers, inUse bool) error {
+		switch {
+		case table.Saved(): // old rules would refuse a new node
+		case !inUse:
 			return nil
+		case peers.Unknown != nil: // the first rules must not cut off a node that passes sessions on already
+			return peers.Unknown
 		}
-		// The first rules must not cut off the nodes of a store whose groups are on already.
-		if err := dialsFromOwnAddress(c.Address, addresses); err != nil && usergroup.On(Grouping(c.DataDir)) {
-			return err
-		}
-		return table.Admit(ctx, c.Address, c.Ports, addresses)
+		return table.Admit(ctx, c.Address, c.Ports, peers.Addresses)
 	}
 }
 

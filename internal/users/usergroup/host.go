@@ -18,3 +18,6 @@ type Calls struct {
 	// Commands run for the mail of virtual users. A table or a local account may lead to PossibleCommands.
 	Commands, PossibleCommands []string
 }
+
+// MaxSources limits the addresses from which one host may connect to its peers.
+const MaxSources = 8
