@@ -35,7 +35,6 @@ func TestAChangeIsProvenOnItsNode(t *testing.T) {
 }
 
 func proveWithUsers(t *testing.T, verifier string) {
-	const forUsers = `printf '%s\n' 'protocols = imap lmtp pop3 sieve' 'doveadm_password = test-word' >>/etc/dovecot/local.conf`
 	p := boot(t, platform.Options{Hosts: 3, Configure: forUsers})
 	if p == nil {
 		return

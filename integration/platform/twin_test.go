@@ -85,7 +85,7 @@ func (l life) run(t *testing.T, pattern string) {
 func (l life) start(t *testing.T) *pair {
 	options := platform.Options{Directory: platform.MariaDB, Rspamd: true, MayCrash: true, Configure: manyLogins}
 	if l.users {
-		options.Configure += "\n" + `printf '%s\n' 'protocols = imap lmtp pop3 sieve' 'doveadm_password = test-word' >>/etc/dovecot/local.conf`
+		options.Configure += "\n" + forUsers
 	}
 	p := boot(t, options)
 	if p == nil {

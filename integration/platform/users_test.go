@@ -21,6 +21,10 @@ import (
 //go:embed testdata/all-ways.sh
 var allWays string
 
+// forUsers gives the hosts the protocols and the password that turnUsersOn needs.
+const forUsers = `(umask 077; echo 'doveadm_password = test-word' >/etc/dovecot/password.conf)
+	printf '%s\n' 'protocols = imap lmtp pop3 sieve' '!include_try password.conf' >>/etc/dovecot/local.conf`
+
 func TestUsersChangeNoAnswer(t *testing.T) {
 	require.Slow(t)
 	for _, release := range []string{"installed", "trixie", "trixie-backports"} {
@@ -117,22 +121,26 @@ func (p *fixture) staysFullInAMove(w *watcher, owner *platform.Host, want string
 	p.T.Logf("%d equal answers during a move", offers)
 }
 
-// turnUsersOn adopts the hosts. The plan must refuse `users` until the manual's recipe for quota has run.
-func (p *fixture) turnUsersOn() {
-	const pool = "name: platform\npools:\n- name: mail\n  all: true\n  services: [smtp-outbound, smtp-inbound, submission, imap, pop3, managesieve]\n"
-	p.AdoptWith("")
-	var nodes []string
+// addGuard adds the lines that `roster agent check` prints. Dovecot trusts the hosts, and some further addresses.
+func (p *fixture) addGuard(trusted ...string) {
 	for _, h := range p.Hosts {
-		nodes = append(nodes, h.Net.Address)
+		trusted = append(trusted, h.Net.Address)
 	}
 	for _, h := range p.Hosts {
 		h.Sh(`include=/var/lib/roster/agent/dovecot-users.conf
 			timeout 120 sh -c "until test -e $include; do sleep 0.2; done"
 			sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' /etc/dovecot/local.conf
-			printf '%s\n' 'login_trusted_networks = ` + strings.Join(nodes, " ") + `' "!include $include" >>/etc/dovecot/dovecot.conf
+			printf '%s\n' 'login_trusted_networks = ` + strings.Join(trusted, " ") + `' "!include $include" >>/etc/dovecot/dovecot.conf
 			doveadm reload
 			touch /run/program; mount --bind "$ROSTER" /run/program`)
 	}
+}
+
+// turnUsersOn adopts the hosts. The plan must refuse `users` until the manual's recipe for quota has run.
+func (p *fixture) turnUsersOn() {
+	const pool = "name: platform\npools:\n- name: mail\n  all: true\n  services: [smtp-outbound, smtp-inbound, submission, imap, pop3, managesieve]\n"
+	p.AdoptWith("")
+	p.addGuard()
 	on := p.File("on.yaml", pool+"  users: by-name\n")
 	const wayOut = "roster agent quota-policy"
 	cluster.Until(p.T, platform.Bound, "agent check and the plan name the way out", func() error {

@@ -10,6 +10,7 @@ import (
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
 	"roster/integration/rig/systemd"
+	"roster/internal/users/usergroup"
 )
 
 func TestTheRecipesForDailyWork(t *testing.T) {
@@ -55,20 +56,14 @@ func (s *fixture) forUsers(commands string) string {
 	return fmt.Sprintf("for u in user{0..%d}@%s; do %s; done", s.users-1, accounts.Domain, commands)
 }
 
-// exposures checks the warnings for a config as the guide of 0.3.0 had it, and then hides the password.
+// exposures checks the warning for a network of trusted hosts, and the fault for a password that all can read.
 func (s *fixture) exposures(h *host) {
-	out := h.sh("roster agent check -o json")
-	for _, code := range exposureCodes {
-		if !strings.Contains(out, code) {
-			s.t.Errorf("agent check does not warn of %s", code)
-		}
-	}
-	s.t.Log(h.sh("roster agent check"))
-	for _, n := range s.nodes {
-		n.sh("(umask 077; grep ^doveadm_password " + localConf + " >/etc/dovecot/doveadm-password.conf)")
-		n.sh("sed -i 's/^doveadm_password.*/!include_try doveadm-password.conf/' " + localConf + "; doveadm reload")
-		n.until("roster agent check")
-	}
+	h.sh("roster agent check -o json | grep TRUSTS_OTHER_HOSTS")
+	h.sh("chmod 644 " + passwordConf)
+	s.t.Log(h.fails("roster agent check"))
+	s.awaitInStatus(usergroup.WarnPasswordReadable)
+	h.sh("chmod 600 " + passwordConf)
+	s.awaitOK()
 }
 
 func (s *fixture) nightlyJobs(h *host) {

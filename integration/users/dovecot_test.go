@@ -84,12 +84,15 @@ func (s *fixture) configure(h *host, format string) {
 	h.write(localConf, strings.NewReplacer("NAME", h.name, "FORMAT", format, "USER", user).Replace(commonSettings+settings))
 }
 
+const passwordConf = "/etc/dovecot/doveadm-password.conf"
+
 // guard adds the operator's lines to Dovecot's config, and reloads it.
 func (h *host) guard() {
 	h.t.Helper()
 	h.until("test -e " + included)
 	h.sh("sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' " + databasesConf)
-	h.addTo(localConf, "login_trusted_networks = 10.77.0.8/29\ndoveadm_password = walnut\n!include "+included)
+	h.sh("(umask 077; echo 'doveadm_password = walnut' >" + passwordConf + ")")
+	h.addTo(localConf, "login_trusted_networks = 10.77.0.8/29\n!include_try "+passwordConf+"\n!include "+included)
 	h.sh("doveconf -n >/dev/null; doveadm reload || true") // on a new node, the agent has stopped Dovecot
 }
 

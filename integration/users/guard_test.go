@@ -72,11 +72,11 @@ func (s *fixture) editsStopNothing(h *host) {
 	h.sh("sed -i 's/^result_success/#&/' " + databasesConf)
 	warns(usergroup.WarnReloadStops)
 	h.sh("sed -i 's/^#result_success/result_success/' " + databasesConf)
-	h.sh("sed -i 's/^doveadm_password/#&/' " + localConf)
+	h.sh("sed -i 's/^doveadm_password/#&/' " + passwordConf)
 	warns(usergroup.WarnReloadAddsGap)
 	h.sh("doveadm reload")
 	warns(usergroup.WarnGap)
-	h.sh("sed -i 's/^#doveadm_password/doveadm_password/' " + localConf)
+	h.sh("sed -i 's/^#doveadm_password/doveadm_password/' " + passwordConf)
 }
 
 // refuses checks that a user gets only temporary errors through a node.

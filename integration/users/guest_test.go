@@ -145,7 +145,7 @@ func (s *fixture) addGuests(root, format string) (guests []*guest, power *powerS
 		rpc.mountd -N 3; rpc.nfsd -N 3 -G 10 -L %.0f 8`, lease.Seconds()))
 	for i := range 3 {
 		g := s.bootGuest(root, s.nextName(), 11+i)
-		g.sh("mkdir -p /etc/modprobe.d; echo 'options sunrpc max_resvport=992' >/etc/modprobe.d/mail.conf") // as the manual says
+		g.sh("mkdir -p /etc/modprobe.d; echo 'options sunrpc max_resvport=992' >/etc/modprobe.d/mail.conf") // as `roster agent check` says
 		g.atBoot("modprobe nfsv4; mount -t nfs4 -o vers=4.1 " + server.address + ":/ " + mailRoot)
 		g.sh("grep -qx 992 /proc/sys/sunrpc/max_resvport")
 		s.configure(g.host, format)

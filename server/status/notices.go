@@ -30,8 +30,9 @@ func (t *sources) notices() []*problem {
 
 // unsafeNotices has the effects of the notices about an unsafe state. These count also on a node that only observes.
 var unsafeNotices = map[string]string{
-	usergroup.WarnUnsafeWrites: reasons.EffectMailAtRisk,
-	usergroup.WarnPortsOpen:    reasons.EffectExposed,
+	usergroup.WarnUnsafeWrites:     reasons.EffectMailAtRisk,
+	usergroup.WarnPasswordReadable: reasons.EffectExposed,
+	usergroup.WarnPortsOpen:        reasons.EffectExposed,
 }
 
 func (t *sources) notice(notice node.Notice) *problem {

@@ -11,11 +11,12 @@ import (
 
 func TestAReviewKeepsTheGroupsOffAndStopsNothing(t *testing.T) {
 	for code, review := range map[string]usergroup.Review{
-		usergroup.WarnGap:           {Gaps: []diagnosis.Text{{Cause: "a gap"}}},
-		usergroup.WarnReloadAddsGap: {DiskGaps: []diagnosis.Text{{Cause: "a gap"}}},
-		usergroup.WarnReloadStops:   {Disk: &v1.UserGuard{Fault: "a fault"}},
-		usergroup.WarnDoubt:         {Doubts: []diagnosis.Text{{Cause: "a doubt"}}},
-		usergroup.WarnReloadFails:   {Invalid: diagnosis.Plain("a typo")},
+		usergroup.WarnGap:              {Gaps: []diagnosis.Text{{Cause: "a gap"}}},
+		usergroup.WarnReloadAddsGap:    {DiskGaps: []diagnosis.Text{{Cause: "a gap"}}},
+		usergroup.WarnReloadStops:      {Disk: &v1.UserGuard{Fault: "a fault"}},
+		usergroup.WarnDoubt:            {Doubts: []diagnosis.Text{{Cause: "a doubt"}}},
+		usergroup.WarnPasswordReadable: {Password: diagnosis.Plain("all can read it")},
+		usergroup.WarnReloadFails:      {Invalid: diagnosis.Plain("a typo")},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := start(t, t.TempDir(), "first")

@@ -3,6 +3,7 @@
 set -eu
 cd /etc/dovecot
 echo 'boss:{PLAIN}test-word' >masters
+(umask 077; echo 'doveadm_password = test-word' >password.conf)
 echo 'zoe@example.test:' >denied
 
 quota="quota_status_nouser = DUNNO not a user
@@ -33,7 +34,7 @@ END
 cat >>local.conf <<END
 protocols = imap lmtp pop3 sieve submission
 submission_relay_host = $BACKEND
-doveadm_password = test-word
+!include_try password.conf
 service submission-login {
   inet_listener submission {
     port = 1587

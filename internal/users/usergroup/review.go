@@ -20,6 +20,8 @@ const (
 	WarnUnsafeWrites = "NOT_FOR_SHARED_FILES"
 	// WarnPortsOpen: other hosts than the nodes may reach the peer ports.
 	WarnPortsOpen = "PEER_PORTS_OPEN"
+	// WarnPasswordReadable: every account of the host can open all mailboxes at the peer ports.
+	WarnPasswordReadable = "DOVEADM_PASSWORD_READABLE"
 	// WarnReloadRisksWrites: a reload would cause WarnUnsafeWrites.
 	WarnReloadRisksWrites = "RELOAD_BREAKS_WRITES"
 	// WarnReloadStops: after a reload, two hosts could open one mailbox, so the agent would stop the server.
@@ -48,6 +50,8 @@ type Review struct {
 	HasPeerPorts bool
 	// PortsOpen says why other hosts may reach those ports too. The agent adds it.
 	PortsOpen diagnosis.Text
+	// Password says where every account of the host can read the password for those ports.
+	Password diagnosis.Text
 	// Invalid says why the server would refuse its files.
 	Invalid diagnosis.Text
 }
@@ -59,6 +63,9 @@ func (r Review) Notices(guard *v1.UserGuard, by v1.Grouping) (all []*v1.Notice) 
 	}
 	if r.Writes.Cause != "" {
 		all = append(all, r.Writes.Warning(WarnUnsafeWrites))
+	}
+	if r.Password.Cause != "" {
+		all = append(all, r.Password.Warning(WarnPasswordReadable))
 	}
 	if len(r.Gaps) > 0 && r.ReloadRepairs(guard) {
 		text := diagnosis.Sprintf("some clients fail, because Dovecot has not read its corrected config; fix: run `doveadm reload`")
@@ -114,7 +121,7 @@ func (r Review) Reported(guard *v1.UserGuard, by v1.Grouping) *v1.UserGuard {
 	}
 	guard = proto.CloneOf(guard)
 	fault := cmp.Or(ownFault(guard), cmp.Or(r.Gaps...), r.Invalid, ownFault(r.Disk), cmp.Or(r.DiskGaps...),
-		r.Writes, r.DiskWrites, r.PortsOpen, cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
+		r.Writes, r.DiskWrites, r.PortsOpen, r.Password, cmp.Or(r.Doubts...), cmp.Or(r.DiskDoubts...))
 	guard.Fault, guard.FaultDiagnosis = fault.Fields()
 	guard.SharesMailboxes = guard.GetSharesMailboxes() || r.Disk.GetSharesMailboxes()
 	return guard
@@ -127,5 +134,5 @@ func WarnsOfReload(n *v1.Notice) bool {
 
 // Warns reports whether a notice is from a review.
 func Warns(n *v1.Notice) bool {
-	return slices.Contains([]string{WarnGap, WarnDoubt, WarnUnsafeWrites, WarnPortsOpen}, n.GetCode()) || WarnsOfReload(n)
+	return slices.Contains([]string{WarnGap, WarnDoubt, WarnUnsafeWrites, WarnPortsOpen, WarnPasswordReadable}, n.GetCode()) || WarnsOfReload(n)
 }

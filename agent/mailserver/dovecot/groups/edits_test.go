@@ -114,7 +114,9 @@ func TestACheckNamesAProtocolOrAPeerThatAnEditRemoves(t *testing.T) {
 		t.Errorf("before the reload: %v", codes)
 	}
 	codes := slice.Map(n.Exposures(t.Context(), []string{"192.0.2.1:7430"}), (*v1.Notice).GetCode)
-	if !slices.Contains(codes, warnNoLMTP) || !slices.Contains(codes, warnDistrustsPeer) {
+	if !slices.Contains(codes, warnDistrustsPeer) {
 		t.Errorf("the warnings are %v", codes)
 	}
+	n.reload()
+	n.expect(errNoLMTP)
 }

@@ -4,9 +4,8 @@ import (
 	"context"
 	"net/netip"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	v1 "roster/proto/roster/v1"
@@ -14,10 +13,9 @@ import (
 
 // The codes of the warnings about settings that fail clients, or give others the rights of a node.
 const (
-	warnNoLMTP           = "NO_LMTP"
-	warnDistrustsPeer    = "DISTRUSTS_PEER"
-	warnTrustsOthers     = "TRUSTS_OTHER_HOSTS"
-	warnPasswordReadable = "DOVEADM_PASSWORD_READABLE"
+	warnDistrustsPeer = "DISTRUSTS_PEER"
+	warnTrustsOthers  = "TRUSTS_OTHER_HOSTS"
+	warnNFSTakesPorts = "NFS_MAY_TAKE_PORTS"
 )
 
 // PeerPorts returns the number of ports for other nodes.
@@ -29,9 +27,6 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 		all = append(all, &v1.Notice{Code: code, Text: "Warning: " + text, Advice: true})
 	}
 	disk := s.settingsOnDisk(ctx)
-	if disk != nil && !slices.Contains(enabled(disk), "lmtp") {
-		warn(warnNoLMTP, "other nodes cannot pass mail to this one; fix: add lmtp to `protocols`")
-	}
 	for _, node := range nodes {
 		if err := judgePeer(disk, node); disk != nil && err != nil {
 			warn(warnDistrustsPeer, err.Error())
@@ -42,13 +37,21 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 			". Clients from there, or behind a balancer there, can log in without TLS and choose their address; "+
 			"fix: list only the single addresses of the nodes, and of your own webmail or director")
 	}
-	for _, path := range s.cfg.Conf.Files(ctx) {
-		if holder := passwordFile(path); holder != "" && allMayRead(holder) {
-			warn(warnPasswordReadable, "every account of this host can read doveadm_password in "+holder+", and so open all mailboxes; "+
-				"fix: set a new one in a file of mode 0600, and name that file with `!include_try`")
-		}
+	if last, _ := os.ReadFile(lastPortOfNFS); reachesMailPorts(string(last)) { // without NFS, there is no such file
+		warn(warnNFSTakesPorts, "NFS can take port 993 or 995 while Dovecot is stopped, and Dovecot then cannot start; "+
+			"fix: write `options sunrpc max_resvport=992` into /etc/modprobe.d/mail.conf, and reboot")
 	}
 	return all
+}
+
+// lastPortOfNFS has the highest port from which the kernel connects to an NFS server.
+const lastPortOfNFS = "/proc/sys/sunrpc/max_resvport"
+
+// reachesMailPorts reports whether the text of lastPortOfNFS includes the port of IMAP with TLS.
+func reachesMailPorts(last string) bool {
+	const imaps = 993
+	port, err := strconv.Atoi(strings.TrimSpace(last))
+	return err == nil && port >= imaps
 }
 
 // settingsOnDisk returns those of each protocol. Guard reports a config that cannot be read.
@@ -96,39 +99,4 @@ func beyondNodes(networks, nodes []string) (wide []string) {
 		}
 	}
 	return wide
-}
-
-var passwordLine = regexp.MustCompile(`(?m)^[ \t]*doveadm_password[ \t]*=[ \t]*(<?)[ \t]*([^\s#]+)`)
-
-// passwordFile returns the file with the doveadm_password that a config file sets, or "".
-func passwordFile(config string) string {
-	text, _ := os.ReadFile(config) // then not every account can read it
-	match := passwordLine.FindStringSubmatch(string(text))
-	if match == nil {
-		return ""
-	}
-	switch fromFile, value := match[1] != "", match[2]; {
-	case strings.HasPrefix(value, "$ENV:"), strings.HasPrefix(value, "%{env:"):
-		return ""
-	case !fromFile:
-		return config
-	case filepath.IsAbs(value):
-		return value
-	default:
-		return filepath.Join(filepath.Dir(config), value)
-	}
-}
-
-// allMayRead reports whether the modes of a file and of its folders let every account read it.
-func allMayRead(path string) bool {
-	path, err := filepath.EvalSymlinks(path)
-	if err != nil {
-		return false
-	}
-	for needed := os.FileMode(0o004); path != filepath.Dir(path); path, needed = filepath.Dir(path), 0o001 {
-		if info, err := os.Stat(path); err != nil || info.Mode()&needed == 0 {
-			return false
-		}
-	}
-	return true
 }

@@ -5,6 +5,11 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"roster/integration/rig/require"
+	"roster/internal/slice"
+	"roster/internal/users/usergroup"
+	v1 "roster/proto/roster/v1"
 )
 
 func TestWhichTrustedNetworksHaveMoreThanTheNodes(t *testing.T) {
@@ -32,5 +37,28 @@ func TestWhichFileHasThePassword(t *testing.T) {
 		if got := passwordFile(config); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestWhenNFSCanTakeAPortOfDovecot(t *testing.T) {
+	for last, want := range map[string]bool{"1023\n": true, "993\n": true, "992\n": false, "": false} {
+		if got := reachesMailPorts(last); got != want {
+			t.Errorf("%q: got %v", last, got)
+		}
+	}
+}
+
+func TestAPasswordThatAllCanReadKeepsUsersOff(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	n := newNode(t, correct()+"doveadm_password = walnut\n").start()
+	n.expect(nil)
+	guard, review := n.Guard(t.Context(), nil), n.Review(t.Context())
+	if review.Reported(guard, v1.Grouping_GROUPING_OFF).GetFault() == "" {
+		t.Error("users may begin")
+	}
+	codes := slice.Map(review.Notices(guard, byName), (*v1.Notice).GetCode)
+	if !slices.Equal(codes, []string{usergroup.WarnPasswordReadable}) || review.Reported(guard, byName).GetFault() != "" {
+		t.Errorf("with the groups on: %v, %v", codes, review.Reported(guard, byName))
 	}
 }

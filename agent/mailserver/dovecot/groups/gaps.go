@@ -19,6 +19,7 @@ var (
 	errNoTLS       = errors.New("sessions between nodes need TLS")
 	errNoPassword  = errors.New("doveadm cannot reach other nodes without a password")
 	errCheckLogsIn = diagnosis.Errorf("the check logs in, and would fail on all nodes with that user's node; fix: remove `check` from the agent's config")
+	errNoLMTP      = diagnosis.Errorf("other nodes cannot pass mail to this one; fix: add lmtp to `protocols`")
 	errMechanism   = errors.New("cannot be passed to another node")
 	errClientCert  = errors.New("refuses the logins that other nodes pass on")
 )
@@ -33,6 +34,9 @@ func (s *Server) gaps(series string, all map[string]settings, own netip.AddrPort
 		judgeClientCertificate,
 	)
 	found = append(found, judgePeer(all, s.cfg.Address))
+	if !slices.Contains(enabled(all), "lmtp") {
+		found = append(found, errNoLMTP)
+	}
 	if s.cfg.Daemon.GetCheck().GetUser() != "" {
 		found = append(found, errCheckLogsIn)
 	}

@@ -129,6 +129,7 @@ func newNode(t *testing.T, config string) *node {
 	}
 	n.put("users", users)
 	n.put("empty", "")
+	must(t, os.WriteFile(dir+"/password.conf", []byte("doveadm_password = secret\n"), 0o600))
 	n.configure(config)
 	n.Server = New(Config{
 		Daemon:  &filev1.DaemonConfig{Process: &filev1.ProcessConfig{Argv: []string{"dovecot", "-F", "-c", dir + "/dovecot.conf"}}},
@@ -176,7 +177,7 @@ state_dir = DIR/state
 log_path = DIR/log
 protocols = imap pop3 lmtp sieve submission
 login_trusted_networks = 127.37.0.0/16 ::1
-doveadm_password = secret
+!include_try DIR/password.conf
 auth_failure_delay = 0
 mail_max_userip_connections = 100
 postmaster_address = postmaster@example.org

@@ -18,8 +18,8 @@ type ways struct{ gaps, doubts []error }
 
 // survey keeps the findings that depend on more than Dovecot's own settings.
 type survey struct {
-	running, disk recent[[]error]
-	quotaPorts    recent[error]
+	running, disk        recent[[]error]
+	quotaPorts, password recent[error]
 }
 
 // recent keeps a result for rereadAfter, or until its key changes.
@@ -59,6 +59,9 @@ func (s *Server) Review(ctx context.Context) usergroup.Review {
 	next := disk.ways(calls, g.survey.disk.get(key, func() []error { return doubts(disk.settings, queries{}) }))
 	next.gaps = slices.Concat(next.gaps, droppedProtocols(g.last.settings, disk.settings))
 	r.DiskWrites, r.HasPeerPorts = oneLine(disk.judgeWrites()), r.HasPeerPorts || disk.hasPeerPorts()
+	if r.HasPeerPorts {
+		r.Password = oneLine(g.survey.password.get(disk.judged, func() error { return s.judgePassword(ctx) }))
+	}
 	disk.fault = cmp.Or(disk.fault, judgeFolder(s.cfg.Dir))
 	r.Disk, r.DiskGaps, r.DiskDoubts = disk.report(), slice.Map(next.gaps, oneLine), slice.Map(next.doubts, oneLine)
 	return r
