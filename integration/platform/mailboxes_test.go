@@ -67,7 +67,16 @@ func TestWithoutUsersAStoreGetsNoSecondDovecot(t *testing.T) {
 	p.AdoptWith("")
 	p.awaitRisk(reasons.UsersMixed)
 	p.Until(platform.Bound, "both Dovecots are ready", func(s *cluster.Status) error { return unless(s.Ready()["imap"] == 2, "not yet") })
-	p.awaitClients("imap", 1)
+	chosen := p.Hosts[slices.Index(p.Names(), p.awaitClients("imap", 1)[0])]
+	chosen.Sh("doveadm stop")
+	cluster.Until(t, platform.Bound, "the other Dovecot gets the clients", func() error {
+		return unless(p.awaitClients("imap", 1)[0] != chosen.Name, "not yet")
+	})
+	chosen.Sh("timeout 60 sh -c 'until dovecot; do sleep 1; done'")
+	p.Until(platform.Bound, "both Dovecots are ready again", func(s *cluster.Status) error { return unless(s.Ready()["imap"] == 2, "not yet") })
+	if p.awaitClients("imap", 1)[0] == chosen.Name {
+		t.Error("the clients go back, while the other Dovecot has their mailboxes open")
+	}
 	for _, command := range [][]string{{"topology", "import"}, {"topology", "apply", "--yes", "--allow-stop", "-f", p.pool("all: true")}} {
 		if result := p.CLI(command...); result.Code == 0 || allHave("user_proxy", result.Stderr) != nil {
 			t.Fatalf("both Dovecots may serve: %s", result)
@@ -87,7 +96,11 @@ func TestWithoutUsersAStoreGetsNoSecondDovecot(t *testing.T) {
 	if services := status.Nodes[1-only].Services; len(services) > 0 {
 		t.Errorf("the spare has %v, beside a Dovecot that still runs", services)
 	}
+	p.Must(allHave("roster node remove --force "+p.Hosts[only].Name, p.CLI("status").Stdout))
 	t.Log(p.CLI("status"), p.CLI("survive"))
+	p.Hosts[only].Sh("doveadm stop")
+	p.Order(platform.Bound, "node", "remove", "--force", "--yes", p.Hosts[only].Name)
+	p.Until(platform.Bound, "the spare serves", func(s *cluster.Status) error { return unless(s.Ready()["imap"] == 1, s.Sentences.String()) })
 }
 
 // An agent that has run before accepts such an entry, as one from the last release.

@@ -71,6 +71,8 @@ type Options struct {
 	MayCrash bool
 	// Configure has shell commands that run on each mail host before its daemons start.
 	Configure string
+	// Release is the version of Roster that the cluster runs until UpgradeMember and Agent.Upgrade. Empty: this build.
+	Release string
 	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
 	Root string
 }
@@ -89,7 +91,9 @@ type Platform struct {
 	// chain.pem, leaf.pem and expired.pem for the hosts' key.
 	Shared string
 
-	options         Options
+	options Options
+	// current is this build of roster.
+	current         string
 	roots           *x509.CertPool
 	users, messages atomic.Int64
 }
@@ -117,7 +121,11 @@ func New(t *testing.T, options Options) *Platform {
 		return nil
 	}
 	options.Directory = cmp.Or(options.Directory, SQL)
-	p := &Platform{Network: network, T: t, options: options}
+	p := &Platform{Network: network, T: t, options: options, current: cluster.Binary(t)}
+	if options.Release != "" {
+		released, _ := cluster.Release(t, "../..", options.Release)
+		p.useProgram(released)
+	}
 	started := p.startHosts()
 	p.Cluster = site.On(t, network, site.OwnAuthority()).Cluster
 	p.Must(started())

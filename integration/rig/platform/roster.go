@@ -2,6 +2,7 @@ package platform
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,24 @@ func (a *Agent) Stop() {
 	a.host.Platform.T.Helper()
 	a.host.stop("/run/agent.pid")
 }
+
+// Upgrade replaces the running agent by this build.
+func (a *Agent) Upgrade() {
+	a.host.Platform.T.Helper()
+	a.Stop()
+	a.Program = a.host.Platform.current
+	a.Start()
+}
+
+// UpgradeMember replaces the member and the command line by this build. The member gets some further flags.
+func (p *Platform) UpgradeMember(flags ...string) {
+	p.T.Helper()
+	p.useProgram(p.current)
+	p.Members[0].Replace(p.current, flags...)
+}
+
+// useProgram chooses the program of later commands. The test has its own process, so no other one notices.
+func (p *Platform) useProgram(path string) { p.Must(os.Setenv("ROSTER_BINARY", path)) }
 
 // Names returns the names of the mail hosts.
 func (p *Platform) Names() []string {
