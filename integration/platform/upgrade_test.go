@@ -146,7 +146,7 @@ const onlyIMAP = "\necho 'protocols = imap lmtp' >>/etc/dovecot/local.conf"
 func TestTwoDovecotsOfTheLastReleaseServeAndPageUntilUsersBegin(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := boot(t, platform.Options{Release: lastRelease, Configure: readyForUsers+onlyIMAP})
+	p := boot(t, platform.Options{Release: lastRelease, Configure: readyForUsers + onlyIMAP})
 	if p == nil {
 		return
 	}
@@ -224,7 +224,7 @@ func TestANameOfTheLastReleaseKeepsItsMTAsAndPagesUntilTheyRouteMail(t *testing.
 func TestUsersOfTheLastReleaseGetClosedPortsAndPageUntilTheirWritesAreSafe(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
-	p := boot(t, platform.Options{Release: lastRelease, Configure: readyForUsers+onlyIMAP+"\nsed -i -E '/^(mmap_disable|mail_fsync)/d' /etc/dovecot/local.conf"})
+	p := boot(t, platform.Options{Release: lastRelease, Configure: readyForUsers + onlyIMAP + "\nsed -i -E '/^(mmap_disable|mail_fsync)/d' /etc/dovecot/local.conf"})
 	if p == nil {
 		return
 	}
