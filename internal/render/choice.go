@@ -34,6 +34,7 @@ func (c *Config) choose(j judge, all []choice) []choice {
 		c.moveAfterTrials(j, all)
 	}
 	if !j.can.anyHeader {
+		all = j.b.stayPlain(all, kept)
 		stayAlike(all, kept)
 	}
 	shareName(j, all)
@@ -47,6 +48,12 @@ func (n choice) listed() (_ offer, has bool) {
 		return offer{}, false
 	}
 	return n.offers[i], true
+}
+
+// wasServed reports whether the last file has the node.
+func (n choice) wasServed() bool {
+	_, has := n.listed()
+	return has
 }
 
 // wantHandshakes asks for a trial of the TLS endpoints to which the balancer sends requests, or should.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,6 +31,8 @@ type Config struct {
 
 	// unknown has the names of hosts that would keep the balancer from starting.
 	unknown []string
+	// addresses has those of the other names, if the balancer needs them.
+	addresses map[string][]netip.Addr
 	// challenges is for the built-in template of HAProxy.
 	challenges challenges
 	// holders has the store of each port. guessed has a flag for each port that a template gets by a guess.
@@ -85,6 +88,8 @@ type Backend struct {
 	findings []finding
 	// watched is true if a renderer keeps asking the balancer through that socket.
 	watched bool
+	// bundle is zero unless nginx needs the certificates of several files for its servers.
+	bundle bundle
 	// usualPort is 0 if the service is not for clients.
 	usualPort uint16
 	// differentPorts is nil unless its port follows its nodes, and they disagree.
@@ -124,7 +129,7 @@ type abilities struct {
 func newConfig(in *v1.Traffic, o Options, can abilities) (*Config, error) {
 	c := &Config{HTTPSCert: o.HTTPSCert, Fragment: o.Fragment, Socket: o.Socket, CAFile: o.Host.caFile()}
 	if can.needsAddresses {
-		c.unknown = o.Host.unknownNames(in)
+		c.addresses, c.unknown = o.Host.lookUpNames(in)
 	}
 	for _, from := range in.GetBackends() {
 		if !isName(from.GetName()) {

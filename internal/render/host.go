@@ -26,8 +26,8 @@ var caFiles = []string{"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs
 type Host struct {
 	// CAFile has the authorities that the host trusts.
 	CAFile string
-	// Unknown reports whether it is certain that a name has no address.
-	Unknown func(name string) bool
+	// LookUp returns the addresses of a name. isUnknown is true if it is certain that the name has none.
+	LookUp func(name string) (_ []netip.Addr, isUnknown bool)
 	// Addresses are those from which the host may reach other hosts.
 	Addresses []netip.Addr
 	// HasIPv6 is true if a program can listen for IPv6 clients.
@@ -38,12 +38,12 @@ func (h Host) caFile() string { return cmp.Or(h.CAFile, caFiles[0]) }
 
 // ThisHost returns the Host on which this process runs.
 func ThisHost() Host {
-	h := Host{Unknown: func(name string) bool {
+	h := Host{LookUp: func(name string) ([]netip.Addr, bool) {
 		ctx, cancel := context.WithTimeout(context.Background(), lookupWithin)
 		defer cancel()
-		_, err := net.DefaultResolver.LookupHost(ctx, name)
+		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 		failure, is := errors.AsType[*net.DNSError](err)
-		return is && failure.IsNotFound
+		return found, is && failure.IsNotFound
 	}}
 	withIPv6, _ := os.ReadFile("/proc/net/if_inet6") // a kernel without IPv6 lacks this file
 	h.Addresses, h.HasIPv6 = thishost.Addresses(), len(withIPv6) > 0
@@ -53,11 +53,11 @@ func ThisHost() Host {
 	return h
 }
 
-// unknownNames returns the names of endpoints that have no address. If no endpoint has one, the
-// file is made for another host, and the result is empty.
-func (h Host) unknownNames(in *v1.Traffic) []string {
-	if h.Unknown == nil {
-		return nil
+// lookUpNames returns the addresses of the endpoints' names, and the names that have none. If no endpoint has one,
+// the file is made for another host, and both results are empty.
+func (h Host) lookUpNames(in *v1.Traffic) (addresses map[string][]netip.Addr, unknown []string) {
+	if h.LookUp == nil {
+		return nil, nil
 	}
 	hosts := make(map[string]bool)
 	for _, b := range in.GetBackends() {
@@ -67,7 +67,7 @@ func (h Host) unknownNames(in *v1.Traffic) []string {
 			}
 		}
 	}
-	var unknown []string
+	addresses = make(map[string][]netip.Addr)
 	var mu sync.Mutex
 	var lookups sync.WaitGroup
 	for host := range hosts {
@@ -75,15 +75,16 @@ func (h Host) unknownNames(in *v1.Traffic) []string {
 			continue
 		}
 		lookups.Go(func() {
-			if h.Unknown(host) {
-				mu.Lock()
-				defer mu.Unlock()
+			found, isUnknown := h.LookUp(host)
+			mu.Lock()
+			defer mu.Unlock()
+			if addresses[host] = found; isUnknown {
 				unknown = append(unknown, host)
 			}
 		})
 	}
 	if lookups.Wait(); len(unknown) == len(hosts) {
-		return nil
+		return nil, nil
 	}
-	return unknown
+	return addresses, unknown
 }

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -19,7 +20,7 @@ func TestNginxGetsNoNameWithoutAnAddress(t *testing.T) {
 		{"nginx", []string{"one.test", "two.test"}, true}, // the file is for another host
 		{"haproxy", []string{"two.test"}, true},
 	} {
-		host := Host{Unknown: func(name string) bool { return slices.Contains(c.unknown, name) }}
+		host := Host{LookUp: func(name string) ([]netip.Addr, bool) { return nil, slices.Contains(c.unknown, name) }}
 		file, err := Named(c.format)(inputOf(one, two), allowing(Options{Host: host}))
 		noted := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == NoAddress })
 		if err != nil || strings.Contains(string(file.Text), "two.test:143") != c.hasTwo || noted == c.hasTwo {

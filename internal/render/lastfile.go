@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"roster/internal/slice"
 	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
@@ -45,6 +46,7 @@ var (
 	backendLine = regexp.MustCompile(`^\s*(?:backend|upstream) (\S+)`)
 	haproxyLine = regexp.MustCompile(`^\s+server (\S+) (\S+:\d+) `)
 	nginxLine   = regexp.MustCompile(`^\s+server (\S+:\d+) .*; # (\S+)`)
+	nameLine    = regexp.MustCompile(`^\s+"~.*" (\S+); # for (\S+)(?: by (\S+))?`)
 )
 
 // readLastFile reads a file that a built-in format has written. For any other text, the result is zero.
@@ -53,7 +55,7 @@ func readLastFile(text []byte) lastFile {
 		return lastFile{}
 	}
 	f := lastFile{exists: true}
-	servers := serversIn(string(text))
+	servers, proofs := serversIn(string(text)), proofsIn(string(text))
 	var listener lastRoute
 	var route *lastRoute
 	for line := range strings.Lines(string(text)) {
@@ -69,7 +71,7 @@ func readLastFile(text []byte) lastFile {
 				f.routes = append(f.routes, route)
 			}
 		} else if route != nil {
-			route.readNginxOption(line)
+			route.readNginxOption(line, proofs)
 		}
 	}
 	return f
@@ -89,8 +91,9 @@ func (r *lastRoute) readListener(line string) {
 	}
 }
 
-// readNginxOption reads a line after proxy_pass. nginx has these settings once for all servers.
-func (r *lastRoute) readNginxOption(line string) {
+// readNginxOption reads a line after proxy_pass. nginx has these settings once for all servers, unless
+// they refer to the proofs by address.
+func (r *lastRoute) readNginxOption(line string, proofs map[string]proof) {
 	key, value, _ := strings.Cut(strings.TrimSuffix(strings.TrimSpace(line), ";"), " ")
 	if !strings.HasPrefix(key, "proxy_") {
 		return
@@ -99,6 +102,8 @@ func (r *lastRoute) readNginxOption(line string) {
 		switch {
 		case key == "proxy_protocol":
 			s.hasHeader = true
+		case key == "proxy_ssl_name" && value == nameOfNode:
+			s.proof = proofs[s.address]
 		case key == "proxy_ssl_name" && isName(value):
 			s.proof.name = value
 		case key == "proxy_ssl_trusted_certificate" && s.tls && isPin(value):
@@ -126,6 +131,17 @@ func serversIn(text string) map[string][]lastServer {
 			all[backend] = append(all[backend], haproxyServer(found[1], found[2], strings.Fields(line)))
 		} else if found := nginxLine.FindStringSubmatch(line); found != nil {
 			all[backend] = append(all[backend], lastServer{node: found[2], address: found[1]})
+		}
+	}
+	return all
+}
+
+// proofsIn returns the proofs that a file of nginx has for single servers, by their address.
+func proofsIn(text string) map[string]proof {
+	all := make(map[string]proof)
+	for line := range strings.Lines(text) {
+		if found := nameLine.FindStringSubmatch(line); found != nil {
+			all[found[2]] = proof{name: strings.TrimPrefix(found[1], nameOfRequest), pin: found[3]}
 		}
 	}
 	return all
@@ -167,9 +183,14 @@ func (f lastFile) ports() map[string]uint16 {
 	return all
 }
 
-// mayBeFor reports whether a route can be one to a service. Web services may share their servers.
-func (r *lastRoute) mayBeFor(b *Backend) bool {
-	return b.HTTP || strings.HasPrefix(r.backend, b.Service)
+// routesFor returns the routes that can be those to a service. A web service without a route of its own may
+// have shared the servers of another one.
+func (f lastFile) routesFor(b *Backend) []*lastRoute {
+	own := slice.Filter(f.routes, func(r *lastRoute) bool { return strings.HasPrefix(r.backend, b.Service) })
+	if b.HTTP && len(own) == 0 {
+		return f.routes
+	}
+	return own
 }
 
 // listing has the servers that the last file had for one backend, by node and address.
@@ -181,8 +202,8 @@ type listing struct {
 // listingOf returns the servers of a backend. Those behind a port with TLS do not count for a port without it.
 func (f lastFile) listingOf(b *Backend, endsTLS bool) listing {
 	l := listing{servers: make(map[[2]string]lastServer), words: f.words}
-	for _, r := range f.routes {
-		if !r.mayBeFor(b) || r.endsTLS && !endsTLS {
+	for _, r := range f.routesFor(b) {
+		if r.endsTLS && !endsTLS {
 			continue
 		}
 		for _, s := range r.servers {

@@ -2,6 +2,7 @@ package render
 
 import (
 	"maps"
+	"net/netip"
 	"testing"
 
 	"roster/fsm/whatif"
@@ -96,7 +97,7 @@ func TestNoDrainOrFailureChangesAPublicPort(t *testing.T) {
 func TestAHostWithoutAnAddressLeavesItsPortToNoOtherStore(t *testing.T) {
 	c := clusterOf(nodeOf(1, "a", "imap:143"), nodeOf(2, "b", "imap:143"))
 	c.Nodes[0].Claims.Services[0].Endpoints[0].Host = "off.test"
-	o := Options{Host: Host{Unknown: func(string) bool { return true }}, Ports: map[string]uint16{"imap": 143, "imap-b": 10143}}
+	o := Options{Host: Host{LookUp: func(string) ([]netip.Addr, bool) { return nil, true }}, Ports: map[string]uint16{"imap": 143, "imap-b": 10143}}
 	if got := publicPorts(t, c, o, abilities{needsAddresses: true}); !maps.Equal(got, map[uint16]string{10143: "imap-pool-b"}) {
 		t.Error(got)
 	}

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/pem"
@@ -25,6 +26,8 @@ type proof struct {
 	pin string
 	// selfSigned is the content of pin, in DER. It is empty if the last file has named that path.
 	selfSigned string
+	// subject and keyID are those by which OpenSSL finds that certificate in a file. keyID may be empty.
+	subject, keyID string
 }
 
 // isPin matches the path of a pinned certificate.
@@ -37,6 +40,9 @@ func pinOf(der []byte, folder string) proof {
 		return proof{}
 	}
 	p := proof{pin: filepath.Join(folder, fmt.Sprintf("node-%.16x.pem", sha256.Sum256(der))), selfSigned: string(der)}
+	if p.subject = string(certificate.RawSubject); bytes.Equal(certificate.SubjectKeyId, certificate.AuthorityKeyId) {
+		p.keyID = string(certificate.SubjectKeyId)
+	}
 	if names := dialledNames(append(certificate.DNSNames, certificate.Subject.CommonName)); len(names) > 0 {
 		p.name = names[0] // nginx compares a name even then
 	}
@@ -72,11 +78,12 @@ func (j judge) proofOf(s *v1.BackendServer, e *v1.Endpoint, was lastServer) proo
 	if tried := j.o.outcomes[addressOf(e)].proof; tried != (proof{}) {
 		return tried
 	}
-	if was.proof != (proof{}) {
-		return was.proof
-	}
 	_, selfSigned := reportedAt(s, e)
-	return pinOf(selfSigned, j.o.PinFolder)
+	reported := pinOf(selfSigned, j.o.PinFolder)
+	if was.proof == (proof{}) || was.proof.pin != "" && was.proof.pin == reported.pin {
+		return reported
+	}
+	return was.proof
 }
 
 func (s *Server) setProof(p proof, o Options) {
@@ -98,19 +105,6 @@ func shareName(j judge, all []choice) {
 			all[k].chosen.setProof(usual, j.o)
 		}
 	}
-}
-
-// keepUsualProof is for a balancer that verifies all servers of a backend in the same way. It leaves out the others.
-func (b *Backend) keepUsualProof() {
-	const why = "nginx needs the same name, or the same self-signed certificate, on all nodes"
-	way := func(s Server) string { return s.CAFile + " " + s.TLSName }
-	kept := usual(b.Servers, way)
-	b.Servers = slices.DeleteFunc(b.Servers, func(s Server) bool {
-		if way(s) != kept {
-			b.findings = append(b.findings, finding{hazard: hazard{v1.RiskKind_RISK_KIND_UNVERIFIED, why}, leftOut: true, nodes: []string{s.Node}})
-		}
-		return way(s) != kept
-	})
 }
 
 // pins returns the certificates that a config names, in PEM and by their path. The content is empty if the
@@ -139,6 +133,11 @@ func (f File) writePins() error {
 			return fmt.Errorf("save the certificate of a node: %w", err)
 		}
 	}
+	for _, b := range f.bundles {
+		if err := b.write(); err != nil {
+			return fmt.Errorf("save the certificates of a backend: %w", err)
+		}
+	}
 	return nil
 }
 
@@ -147,7 +146,9 @@ func (f File) removeOldPins() {
 	entries, _ := os.ReadDir(f.pinFolder) // most balancers have none
 	for _, entry := range entries {
 		path := filepath.Join(f.pinFolder, entry.Name())
-		if _, isUsed := f.pins[path]; isPin(path) && !isUsed {
+		_, isUsed := f.pins[path]
+		isUsed = isUsed || slices.ContainsFunc(f.bundles, func(b bundle) bool { return b.path == path })
+		if (isPin(path) || isBundle(path)) && !isUsed {
 			_ = os.Remove(path) // it does no harm if it stays
 		}
 	}

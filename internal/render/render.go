@@ -71,8 +71,9 @@ type File struct {
 
 	// attempts are as in Config. A format also returns them beside an error.
 	attempts []attempt
-	// pins has the files in pinFolder that the text names.
+	// pins and bundles have the files in pinFolder that the text needs.
 	pins      map[string][]byte
+	bundles   []bundle
 	pinFolder string
 
 	// socket is empty unless the file is for an HAProxy that Roster can ask. version is the name of
@@ -148,6 +149,7 @@ func Named(name string) Format { return formats[name] }
 var builtInFuncs = template.FuncMap{
 	"rareCheck": rareCheck, "challenges": challengesOf, "holders": holdersOf,
 	"isWeb": isWeb, "pathPattern": pathPattern, "serverIDs": serverIDs, "hashedServers": hashedServers,
+	"verification": verificationOf, "nodeNames": nodeNamesOf,
 }
 
 func builtIn(file string, can abilities) Format {
@@ -162,7 +164,8 @@ func builtIn(file string, can abilities) Format {
 		if err != nil {
 			return File{attempts: config.attempts}, err
 		}
-		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts, pins: config.pins(), pinFolder: o.PinFolder}
+		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts}
+		result.pins, result.bundles, result.pinFolder = config.pins(), config.bundles(), o.PinFolder
 		if can.hasSocket && o.Socket != "" {
 			result.addSocket(config)
 		}

@@ -100,6 +100,9 @@ func (c *Config) addServers(b *Backend, o Options, can abilities) {
 	if inUse := slice.Filter(all, func(node choice) bool { return isInUse(node.from) }); len(inUse) > 0 {
 		all = inUse
 	}
+	if !can.anyHeader {
+		all = b.withoutLookalikes(all)
+	}
 	b.Servers = slice.Map(all, func(node choice) Server { return node.chosen.Server })
 	b.Paths = pathsOf(all)
 	if b.Service == service.Exchange {
@@ -107,7 +110,7 @@ func (c *Config) addServers(b *Backend, o Options, can abilities) {
 	}
 	if !can.anyHeader {
 		c.keepUsualHeader(b)
-		b.keepUsualProof()
+		b.bundle = bundleOf(b.Servers, o.PinFolder)
 	}
 	keepSickBehindSilent(b)
 	if can.own && !slices.ContainsFunc(b.Servers, func(s Server) bool { return s.Clients }) { // many programs refuse an empty list

@@ -39,6 +39,8 @@ type webSite struct {
 	t         *testing.T
 	authority testcert.Pair
 	options   Options
+	// noHeader makes new nodes expect no PROXY header.
+	noHeader bool
 }
 
 func newWebSite(t *testing.T) *webSite {
@@ -78,6 +80,9 @@ func (s *webSite) node(number int, host string, pair testcert.Pair) *v1.Node {
 		s.must(err)
 		e.Host, e.Port = host, uint32(socket.Addr().(*net.TCPAddr).Port)
 		var l net.Listener = &proxyproto.Listener{Listener: socket}
+		if s.noHeader {
+			l, e.ProxyProtocol = socket, 0
+		}
 		if e.GetTls() == v1.Tls_TLS_IMPLICIT {
 			l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{certificate}, NextProtos: []string{"http/1.1", challengeProtocol}})
 		}
