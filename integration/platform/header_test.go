@@ -3,6 +3,7 @@ package platform
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -61,8 +62,10 @@ func TestTheJoinGivesTheDaemonsEachClientsOwnAddress(t *testing.T) {
 	}
 	h := p.Hosts[0]
 	p.Adopt()
-	p.Serve()
+	p.Activate()
+	p.awaitFaults(reasons.OldPortTrustsBalancer) // nothing says yet which ports the balancer uses
 	p.Balance("--bind", netns.HubIPv6)
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
 	h.Sh(`"$ROSTER" agent check`)
 	p.Must(p.stranger().Work())
 	p.Must(p.ClientOf(netns.HubIPv6).From(p.Backend).Work())
@@ -122,6 +125,54 @@ func TestNoFlagLetsANewBalancerReachAPortThatTrustsIt(t *testing.T) {
 			t.Fatalf("it renders:\n%s", r.Stdout)
 		}
 		return unless(strings.Contains(r.Stderr, "mynetworks") && strings.Contains(r.Stderr, "login_trusted_networks"), r.Stderr)
+	})
+}
+
+func TestAnOpenRelayWithoutARendererPagesUntilItIsClosed(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	p := boot(t, platform.Options{Hosts: 1, Configure: `postconf "mynetworks = 127.0.0.0/8 $BALANCER"`})
+	if p == nil {
+		return
+	}
+	h := p.Hosts[0]
+	p.Adopt()
+	p.Activate()
+	haproxy.Start(t, haproxy.Service{Name: "smtp", Address: netns.Hub + ":25", Servers: map[string]string{h.Name: h.Net.Address + ":25"}})
+	relay := func() error { return p.stranger().HandIn(p.NewMessage(platform.Far, platform.Far)) }
+	p.awaitFaults(reasons.DaemonTrustsBalancer)
+	h.Sh(`"$ROSTER" agent proxy-header --yes`)
+	p.awaitFaults(reasons.OldPortTrustsBalancer)
+	t.Log(p.CLI("status").Stdout)
+	p.Must(relay())
+
+	h.Sh(`postconf "mynetworks = 127.0.0.0/8"; postfix reload`)
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+	if err := relay(); testmail.Code(err) == 0 {
+		t.Errorf("status is OK, and a stranger's message gives %v", err)
+	}
+}
+
+func TestTheHealthChecksOfABalancerMayComeFromATrustedNetwork(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	p := boot(t, platform.Options{Hosts: 1, Configure: trustsBalancer})
+	if p == nil {
+		return
+	}
+	h := p.Hosts[0]
+	p.Adopt()
+	p.Activate()
+	p.awaitFaults(reasons.DaemonTrustsBalancer)
+	p.editAgents("s/allow:/health_checks:/")
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+	h.Sh(`"$ROSTER" agent check`)
+	cluster.Until(t, platform.Bound, "the agent answers the check", func() error {
+		answer, err := http.Get("http://" + h.Net.Address + ":7410/ready/imap")
+		if err != nil {
+			return err
+		}
+		return errors.Join(answer.Body.Close(), unless(answer.StatusCode == http.StatusOK, answer.Status))
 	})
 }
 

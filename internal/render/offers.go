@@ -76,11 +76,26 @@ func (j judge) sources(e *v1.Endpoint) []netip.Addr {
 	case j.can.own:
 		return nil
 	case isLocal(e):
-		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+		return loopbackAddresses()
 	}
 	to, err := netip.ParseAddr(e.GetHost())
 	isOtherFamily := func(own netip.Addr) bool { return err == nil && own.Is4() != to.Is4() }
 	return slices.DeleteFunc(slices.Clone(j.o.Host.Addresses), isOtherFamily)
+}
+
+func loopbackAddresses() []netip.Addr {
+	return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+}
+
+// ownAddresses returns all addresses from which this host may reach the servers.
+func (c *Config) ownAddresses(o Options) []netip.Addr {
+	hasLocal := func(b *Backend) bool {
+		return slices.ContainsFunc(b.Servers, func(s Server) bool { return hostport.Machine(s.Host) == "" })
+	}
+	if slices.ContainsFunc(c.Backends, hasLocal) {
+		return append(loopbackAddresses(), o.Host.Addresses...)
+	}
+	return o.Host.Addresses
 }
 
 // isLocal reports whether only the node's own host reaches an endpoint.

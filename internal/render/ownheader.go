@@ -39,23 +39,31 @@ func headerlessBackends(t *template.Template, in *v1.Traffic, o Options, can abi
 // ignoresHeader reports whether a backend has a port with the header, and a template writes its ports without
 // regard to .Proxy.
 func ignoresHeader(t *template.Template, config *Config, b *Backend) bool {
-	servers := b.Servers
-	i := slices.IndexFunc(servers, func(s Server) bool { return s.Proxy != 0 })
-	if i < 0 {
+	i := slices.IndexFunc(b.Servers, func(s Server) bool { return s.Proxy != 0 })
+	if i < 0 || !writesPorts(t, config, b) {
 		return false
 	}
-	defer func() { b.Servers = servers }()
-	textWith := func(change func(*Server)) string {
-		b.Servers = slices.Clone(servers)
-		for k := range b.Servers {
-			change(&b.Servers[k])
+	version := b.Servers[i].Proxy
+	return textWith(t, config, func(s *Server) { s.Proxy = 0 }, b) == textWith(t, config, func(s *Server) { s.Proxy = version }, b)
+}
+
+// writesPorts reports whether a template's text depends on the ports of the servers of some backends.
+func writesPorts(t *template.Template, config *Config, backends ...*Backend) bool {
+	return textWith(t, config, nil) != textWith(t, config, func(s *Server) { s.Port, s.Address = 0, s.Host }, backends...)
+}
+
+// textWith returns what a template would write after a change of each server of some backends.
+func textWith(t *template.Template, config *Config, change func(*Server), backends ...*Backend) string {
+	for _, b := range backends {
+		defer func(servers []Server) { b.Servers = servers }(b.Servers)
+		b.Servers = slices.Clone(b.Servers)
+		for i := range b.Servers {
+			change(&b.Servers[i])
 		}
-		var text bytes.Buffer
-		_ = t.Execute(&text, config) // a text that ends early differs
-		return text.String()
 	}
-	usesPort := textWith(func(*Server) {}) != textWith(func(s *Server) { s.Port, s.Address = 0, s.Host })
-	return usesPort && textWith(func(s *Server) { s.Proxy = 0 }) == textWith(func(s *Server) { s.Proxy = servers[i].Proxy })
+	var text bytes.Buffer
+	_ = t.Execute(&text, config) // a text that ends early differs
+	return text.String()
 }
 
 // hadHeaderPorts reports whether the last file leads to a backend's ports with the header. Its template then sends

@@ -2,6 +2,7 @@ package render
 
 import (
 	"errors"
+	"net/netip"
 	"slices"
 	"testing"
 
@@ -55,5 +56,14 @@ func TestATemplateGetsAPortWithTheHeaderOnlyIfItSendsThat(t *testing.T) {
 	}
 	if file, err := eachServer(t, address)(inputOf(open), Options{}); !errors.Is(err, ErrUnsafe) {
 		t.Errorf("a first file for a port that trusts the balancer is %q: %v", file.Text, err)
+	}
+}
+
+func TestOnlyATemplateThatWritesPortsSpeaksForItsHost(t *testing.T) {
+	o := Options{Host: Host{Addresses: []netip.Addr{netip.MustParseAddr("10.0.0.99")}}}
+	for line, want := range map[string]int{"{{.Host}}": 0, "{{.Address}} {{.Proxy}}": 1} {
+		if file, err := eachServer(t, line)(inputOf(mx(1, mxWithHeader)), o); err != nil || len(file.addresses) != want {
+			t.Errorf("%s speaks for %v: %v", line, file.addresses, err)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -69,6 +70,8 @@ type File struct {
 	// Risks are the unsafe parts that the file keeps or leaves out.
 	Risks []*v1.BalancerRisk
 
+	// addresses are those from which the balancer reaches the nodes, if the file decides which ports it uses.
+	addresses []netip.Addr
 	// attempts are as in Config. A format also returns them beside an error.
 	attempts []attempt
 	// pins and bundles have the files in pinFolder that the text needs.
@@ -164,7 +167,7 @@ func builtIn(file string, can abilities) Format {
 		if err != nil {
 			return File{attempts: config.attempts}, err
 		}
-		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts}
+		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts, addresses: config.ownAddresses(o)}
 		result.pins, result.bundles, result.pinFolder = config.pins(), config.bundles(), o.PinFolder
 		if can.hasSocket && o.Socket != "" {
 			result.addSocket(config)
@@ -207,10 +210,11 @@ func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	}
 	isAboutPorts := func(n Note) bool { return n.Kind == DifferentPorts }
 	if !slices.ContainsFunc(config.Notes, isAboutPorts) {
-		return File{Text: text, Notes: config.Notes, Risks: config.risks}, nil
+		return fileOfTemplate(t, config, text, o), nil
 	}
 	if !usesListeners(t, *config, text) {
-		return File{Text: text, Notes: slices.DeleteFunc(config.Notes, isAboutPorts), Risks: config.risks}, nil
+		config.Notes = slices.DeleteFunc(config.Notes, isAboutPorts)
+		return fileOfTemplate(t, config, text, o), nil
 	}
 	o.lastPorts = portsInOwnFile(o.Last, config.Backends, func(ports map[string]uint16) ([]byte, error) {
 		tried := o
@@ -221,7 +225,15 @@ func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	if config, text, err = execute(t, in, o, can); err != nil {
 		return File{}, err
 	}
-	return File{Text: text, Notes: config.Notes, Risks: config.risks}, nil
+	return fileOfTemplate(t, config, text, o), nil
+}
+
+func fileOfTemplate(t *template.Template, config *Config, text []byte, o Options) File {
+	file := File{Text: text, Notes: config.Notes, Risks: config.risks}
+	if writesPorts(t, config, config.Backends...) {
+		file.addresses = config.ownAddresses(o)
+	}
+	return file
 }
 
 // usesListeners reports whether a template needs the listeners to write a text.

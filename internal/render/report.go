@@ -2,6 +2,7 @@ package render
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ const (
 	longestFailure = 512
 	// Members store mostRisks risks, each with mostOfRisk backends and nodes.
 	mostRisks, mostOfRisk = 16, 100
+	// mostAddresses is their limit for the addresses of a balancer.
+	mostAddresses = 64
 )
 
 // Reporter tells the members whether a balancer runs the current file, and which servers it cannot use.
@@ -31,6 +34,8 @@ type Reporter struct {
 	sent   time.Time
 	failed bool
 	risks  []*v1.BalancerRisk
+	// addresses are those of the last file that the balancer has taken.
+	addresses []string
 	// unusable has the services and nodes of the last report. Another error alone is not news.
 	unusable []string
 }
@@ -42,19 +47,25 @@ func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, fi
 	if file.Text == nil { // the balancer still runs the last file
 		risks = r.risks
 	}
+	addresses := r.addresses
+	if !failed { // otherwise the balancer may still run the operator's own config
+		addresses = slice.Map(file.addresses[:min(len(file.addresses), mostAddresses)], netip.Addr.String)
+	}
 	sameRisks := slices.EqualFunc(risks, r.risks, func(a, b *v1.BalancerRisk) bool { return proto.Equal(a, b) })
-	isNews := failed != r.failed || !sameRisks || !slices.Equal(names, r.unusable)
+	isNews := failed != r.failed || !sameRisks || !slices.Equal(names, r.unusable) || !slices.Equal(addresses, r.addresses)
 	isDue := isNews || time.Since(r.sent) >= ReportEvery
 	if r.Name == "" || !isDue {
 		return nil
 	}
-	request := &v1.ReportRendererRequest{Name: r.Name, Unusable: unusable, Risks: risks, PlainToNodes: slices.ContainsFunc(risks, passesPlainPasswords)}
+	request := &v1.ReportRendererRequest{
+		Name: r.Name, Unusable: unusable, Risks: risks, PlainToNodes: slices.ContainsFunc(risks, passesPlainPasswords), Addresses: addresses,
+	}
 	if failed {
 		request.Failure = oneLine(failure.Error())
 	}
 	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
 	if err == nil {
-		r.sent, r.failed, r.risks, r.unusable = time.Now(), failed, risks, names
+		r.sent, r.failed, r.risks, r.unusable, r.addresses = time.Now(), failed, risks, names, addresses
 	}
 	return err
 }

@@ -40,19 +40,28 @@ func TestAnUnsafePartOfABalancersConfigPagesUnlessItIsLeftOut(t *testing.T) {
 	expect(&storev1.ReportRenderer{}, false, false)
 }
 
-func TestADaemonThatTrustsABalancerPagesUntilItHasAPortWithTheHeader(t *testing.T) {
-	claim := &v1.ServiceClaim{Name: "smtp-inbound", Daemon: "postfix", Endpoints: []*v1.Endpoint{{Port: 25}}}
-	trust := &v1.AddressTrust{Lists: []*v1.TrustList{{Setting: "mynetworks", Ports: []uint32{25}, Balancers: []string{"10.0.0.9"}}}}
+func TestADaemonThatTrustsABalancerPagesUntilThatHasLeftTheOldPort(t *testing.T) {
+	claim := &v1.ServiceClaim{Name: "smtp-inbound", Daemon: "postfix", Endpoints: []*v1.Endpoint{{Host: "10.0.0.1", Port: 25}}}
+	list := &v1.TrustList{Setting: "mynetworks", Ports: []uint32{25}, Balancers: []string{"10.0.0.9"}}
+	trust := &v1.AddressTrust{Lists: []*v1.TrustList{list}}
 	n := &v1.Node{Id: "mail-1", Claims: &v1.NodeClaims{Services: []*v1.ServiceClaim{claim}}, Daemons: []*v1.DaemonReport{{Name: "postfix", Trust: trust}}}
-	expect := func(when string, want bool) {
+	expect := func(when string, want bool, rendered ...string) {
 		t.Helper()
-		if degrades, pages := judged(trustedBalancers([]*v1.Node{n})); degrades != want || pages != want {
+		if degrades, pages := judged(trustedBalancers([]*v1.Node{n}, []*v1.Renderer{{Addresses: rendered}})); degrades != want || pages != want {
 			t.Errorf("%s, it degrades: %v, and pages: %v", when, degrades, pages)
 		}
 	}
-	expect("without the header", true)
-	claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{Port: 20025, ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V1})
-	expect("with the header", false)
+	expect("without the header", true, "10.0.0.9")
+	claim.Endpoints = append(claim.Endpoints, &v1.Endpoint{Host: "10.0.0.1", Port: 20025, ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V1})
+	expect("with the header, and a balancer that may not send it", true)
+	expect("with the renderer of another balancer", true, "10.0.0.8")
+	expect("with its renderer", false, "10.0.0.9")
+	list.Balancers = []string{"10.0.0.8", "10.0.0.9"}
+	expect("with a renderer for one of two", true, "10.0.0.9")
+	claim.Endpoints[0].Host = "127.0.0.1"
+	expect("with the old port on loopback", false)
+	claim.Endpoints[0].Host, list.Balancers = "10.0.0.1", nil
+	expect("without the trust", false)
 	trust.UnguardedPorts = []uint32{20025}
 	expect("without the firewall rule", true)
 }

@@ -36,7 +36,8 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.lossesOfNodes(), t.agents(), t.identities(),
 		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(), t.mixedNames(),
-		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now), trustedBalancers(f.nodes), balancerRisks(in.State), t.zone(),
+		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now),
+		trustedBalancers(f.nodes, in.State.Renderers()), balancerRisks(in.State), t.zone(),
 		t.shortages(), t.emptyPlaces(),
 
 		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(), t.overloadedNodes(), t.unevenSessions(),

@@ -91,14 +91,20 @@ func (p *Platform) AdoptWith(edit string) {
 	})
 }
 
-// Serve gives all services to all nodes, activates them, and waits until status is OK.
+// Serve is like Activate, and waits until status is OK.
 func (p *Platform) Serve() {
+	p.T.Helper()
+	p.Activate()
+	cluster.Until(p.T, Bound, "status is OK", p.StatusOK)
+}
+
+// Activate gives all services to all nodes, and activates them.
+func (p *Platform) Activate() {
 	p.T.Helper()
 	file := p.File("platform.yaml", "name: platform\npools: [{name: mail, all: true, services: [smtp-outbound, "+strings.Join(Services(), ", ")+"]}]\n")
 	p.Order(Bound, "topology", "apply", "--yes", "-f", file)
 	p.Order(Bound, append([]string{"node", "activate"}, p.Names()...)...)
 	p.Settled(Bound, "platform")
-	cluster.Until(p.T, Bound, "status is OK", p.StatusOK)
 }
 
 // Balance starts HAProxy with the rendered config, and waits until it uses all nodes. The flags are

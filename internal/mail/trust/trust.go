@@ -101,10 +101,19 @@ func Exposed(t *v1.AddressTrust, claims []*v1.ServiceClaim) (services []string, 
 
 func settingWithoutHeader(t *v1.AddressTrust, endpoints []*v1.Endpoint) string {
 	for _, e := range endpoints {
-		takesHeader := func(other *v1.Endpoint) bool { return Alike(e, other) && other.GetProxyProtocol() != 0 }
-		if setting := Setting(t, e.GetPort()); setting != "" && !slices.ContainsFunc(endpoints, takesHeader) {
+		if setting := Setting(t, e.GetPort()); setting != "" && headerPortFor(e, endpoints) == 0 {
 			return setting
 		}
 	}
 	return ""
+}
+
+// headerPortFor returns the port among some endpoints that takes the clients of e with the header, or 0.
+func headerPortFor(e *v1.Endpoint, endpoints []*v1.Endpoint) uint32 {
+	for _, other := range endpoints {
+		if Alike(e, other) && other.GetProxyProtocol() != 0 {
+			return other.GetPort()
+		}
+	}
+	return 0
 }
