@@ -149,6 +149,9 @@ func (c *Config) keepMixedPorts(holders []holder, o Options) {
 			continue
 		}
 		whole := merged(parts, h)
+		if c.mixesStores(parts) {
+			whole.noteMixedStores(parts, h.port)
+		}
 		c.Backends[slices.Index(c.Backends, parts[0])] = whole
 		c.Backends = slices.DeleteFunc(c.Backends, func(b *Backend) bool { return slices.Contains(parts, b) })
 	}
@@ -169,27 +172,44 @@ func merged(parts []*Backend, h holder) *Backend {
 	whole := *parts[0]
 	whole.Name, whole.storeName, whole.aliases, whole.stores = h.lane, "", nil, nil
 	servers := make(map[string]*v1.BackendServer)
-	var flags []string
 	for _, b := range parts {
 		whole.main = whole.main || b.main
 		whole.aliases, whole.stores = append(whole.aliases, b.aliases...), append(whole.stores, b.stores...)
 		for _, s := range b.from.GetServers() {
 			servers[s.GetNode()] = s
 		}
-		flags = append(flags, b.flagFor(h.port))
 	}
 	if !whole.main { // another store has the name of the service
 		whole.Name = parts[0].Name
 	}
 	nodes := slices.Sorted(maps.Keys(servers))
 	whole.from = &v1.Backend{Name: whole.Name, Service: whole.Service, Servers: slice.Map(nodes, func(id string) *v1.BackendServer { return servers[id] })}
-	// During an upgrade, some agents of one shared store do not name it yet.
-	known := slice.Filter(parts, func(b *Backend) bool { return b.from.GetStore() != "" })
-	if len(known) > 1 || len(known) == 1 && known[0].from.GetStore() == node.Local {
-		mixed := hazard{v1.RiskKind_RISK_KIND_MIXED_STORES, oneLine(strings.Join(flags, ", "))}
-		whole.findings = []finding{{hazard: mixed, nodes: nodes}}
-	}
 	return &whole
+}
+
+// mixesStores reports whether one port for several backends can lead a client or a message to the wrong store.
+func (c *Config) mixesStores(parts []*Backend) bool {
+	known := slice.Filter(parts, func(b *Backend) bool { return b.from.GetStore() != "" })
+	switch {
+	case len(known) != 1:
+		return len(known) > 1
+	case known[0].from.GetStore() != node.Local: // during an upgrade, some agents of one shared store do not name it yet
+		return false
+	case !service.Of(known[0].Service).Queues:
+		return true
+	}
+	// The other MTAs pass mail on. The one that delivers is wrong only if a recipient can have another store.
+	return slices.ContainsFunc(c.Backends, func(b *Backend) bool {
+		hasMail := service.Of(b.Service).HasMailboxes() && b.Service != "webdav"
+		return hasMail && !slices.Equal(b.stores, known[0].stores)
+	})
+}
+
+// noteMixedStores names the flags that would give a port to one of the parts of a backend.
+func (b *Backend) noteMixedStores(parts []*Backend, port uint16) {
+	flags := slice.Map(parts, func(part *Backend) string { return part.flagFor(port) })
+	mixed := hazard{v1.RiskKind_RISK_KIND_MIXED_STORES, oneLine(strings.Join(flags, ", "))}
+	b.findings = []finding{{hazard: mixed, nodes: slice.Map(b.from.GetServers(), (*v1.BackendServer).GetNode)}}
 }
 
 // flagFor returns the flag that gives a port to the store of a backend.

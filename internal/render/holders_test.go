@@ -1,6 +1,7 @@
 package render
 
 import (
+	"strings"
 	"testing"
 
 	v1 "roster/proto/roster/v1"
@@ -55,6 +56,21 @@ func TestAPortThatLedToSeveralStoresStaysUntilTheOperatorChooses(t *testing.T) {
 		b.expect("143> 1:143 2:143", "mixed_stores mail-1 mail-2", box(1, "local"), box(2, "local"), box(3, "local"))
 		b.options.Ports = map[string]uint16{"imap-mail-2": 143}
 		b.expect("143> 2:143", "", box(1, "local"), box(2, "local"), box(3, "local"))
+	})
+}
+
+func TestRelaysInFrontOfTheOnlyStoreMixNothing(t *testing.T) {
+	eachBalancer(t, func(b *balancer) {
+		const smtp = "smtp-inbound:25+v1"
+		b.options.Ports = map[string]uint16{"imap": 0, "imap-mail-1": 0, "imap-mail-4": 0}
+		b.inherit(nodeOf(1, "", smtp, "imap:143+v1"), nodeOf(2, "", smtp), nodeOf(3, "", smtp))
+		nodes := []*v1.Node{nodeOf(1, "local", smtp, "imap:143+v1"), nodeOf(2, "", smtp), nodeOf(3, "", smtp)}
+		b.expect("25> 1:25 2:25 3:25", "", nodes...)
+		nodes = append(nodes, box(4, "local"))
+		b.expect("25> 1:25 2:25 3:25", "mixed_stores mail-1 mail-2 mail-3", nodes...)
+		if !strings.Contains(string(b.options.Last), "routes_mail") {
+			b.t.Errorf("no note names the key:\n%s", b.options.Last)
+		}
 	})
 }
 
