@@ -31,8 +31,8 @@ func (c *Config) choose(j judge, all []choice) []choice {
 	}
 	if !j.can.own {
 		c.wantHandshakes(j, all)
-		c.moveAfterTrials(j, all)
 	}
+	c.moveAfterTrials(j, all)
 	if !j.can.anyHeader {
 		all = j.b.stayPlain(all, kept)
 		stayAlike(all, kept)
@@ -162,7 +162,7 @@ func (b *Backend) admit(node choice, kept keptRisks) bool {
 
 // attemptAt describes the trial of an offer.
 func (j judge) attemptAt(s *v1.BackendServer, one offer) attempt {
-	a := attempt{Server: one.Server, greets: j.b.Greeting != "", verifies: j.b.HTTP && one.TLS}
+	a := attempt{Server: one.Server, greets: j.b.Greeting != "", verifies: j.b.HTTP && one.TLS && !j.can.own}
 	if a.verifies {
 		a.names, a.selfSigned = reportedAt(s, one.endpoint)
 	}

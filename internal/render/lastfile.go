@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"roster/internal/slice"
 	"roster/proto/hostport"
@@ -20,8 +19,8 @@ type lastFile struct {
 	routes []*lastRoute
 	// holders has the stores for which the file reserves its ports. A file of 0.5.0 has none.
 	holders []holder
-	// words is nil unless the file is from an operator's template, whose syntax is unknown.
-	words map[string]bool
+	// words is nil unless the file is from an operator's template.
+	words ownWords
 }
 
 // lastRoute leads from a port to one backend.
@@ -162,18 +161,6 @@ func haproxyServer(node, address string, words []string) lastServer {
 	return s
 }
 
-// readOwnFile reads a file from an operator's template.
-func readOwnFile(text []byte) lastFile {
-	f := lastFile{exists: len(text) > 0, words: make(map[string]bool)}
-	divides := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-:[]", r)
-	}
-	for word := range strings.FieldsFuncSeq(string(text), divides) {
-		f.words[word] = true
-	}
-	return f
-}
-
 // ports returns the port of each backend.
 func (f lastFile) ports() map[string]uint16 {
 	all := make(map[string]uint16)
@@ -196,7 +183,7 @@ func (f lastFile) routesFor(b *Backend) []*lastRoute {
 // listing has the servers that the last file had for one backend, by node and address.
 type listing struct {
 	servers map[[2]string]lastServer
-	words   map[string]bool
+	words   ownWords
 }
 
 // listingOf returns the servers of a backend. Those behind a port with TLS do not count for a port without it.
@@ -217,7 +204,7 @@ func (f lastFile) listingOf(b *Backend, endsTLS bool) listing {
 func (l listing) find(node string, e *v1.Endpoint) (_ lastServer, listed bool) {
 	address := hostport.Join(e.GetHost(), e.GetPort())
 	if l.words != nil {
-		return lastServer{}, l.words[address] || l.words[e.GetHost()]
+		return lastServer{}, l.words.has(e)
 	}
 	s, has := l.servers[[2]string{node, address}]
 	return s, has && s.hasHeader == (e.GetProxyProtocol() != 0)

@@ -16,6 +16,7 @@ import (
 
 // headerlessBackends returns the names of the backends to which a template's program sends no PROXY header.
 func headerlessBackends(t *template.Template, in *v1.Traffic, o Options, can abilities) map[string]bool {
+	o.outcomes = nil // the answer must not depend on trials
 	config, _, err := execute(t, in, o, can)
 	if err != nil { // the caller gets it too
 		return nil
@@ -110,12 +111,3 @@ func withoutHeader(all []*v1.Endpoint) []*v1.Endpoint {
 	}
 	return rest
 }
-
-// noteIgnoredHeader names the step that remains if the nodes of an unsafe backend have ports with the header.
-func (c *Config) noteIgnoredHeader(b *Backend, o Options) {
-	if o.headerless[b.Name] && len(b.findings) > 0 {
-		c.note(WrongHeader, "%s does not use its ports with the PROXY header, since the template ignores .Proxy; fix: %s", b.Name, sendHeader)
-	}
-}
-
-const sendHeader = "let the template send the header to each server that has .Proxy, as in docs/reference/templates.md"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	v1 "roster/proto/roster/v1"
@@ -47,7 +48,7 @@ func TestATemplateGetsAPortWithTheHeaderOnlyIfItSendsThat(t *testing.T) {
 		format, last := eachServer(t, c.line), []byte(c.last)
 		for range 2 {
 			file, err := format(inputOf(c.node), Options{Last: last})
-			namesFix := slices.ContainsFunc(file.Notes, func(n Note) bool { return n.Kind == WrongHeader })
+			namesFix := slices.ContainsFunc(file.Notes, func(n Note) bool { return strings.Contains(n.Text, ".Proxy") })
 			if err != nil || string(file.Text) != c.want || risksOf(file) != c.risks || namesFix != (c.risks != "") {
 				t.Errorf("%s: %q with %v, want %q with %q; %v", name, file.Text, file.Notes, c.want, c.risks, err)
 			}
@@ -56,6 +57,33 @@ func TestATemplateGetsAPortWithTheHeaderOnlyIfItSendsThat(t *testing.T) {
 	}
 	if file, err := eachServer(t, address)(inputOf(open), Options{}); !errors.Is(err, ErrUnsafe) {
 		t.Errorf("a first file for a port that trusts the balancer is %q: %v", file.Text, err)
+	}
+}
+
+func TestATemplateMovesANodeToItsNewPortOnlyAfterThatHasAnswered(t *testing.T) {
+	nodes := inputOf(trustingBalancer(mx(1, mxWithHeader)), trustingBalancer(mx(2, mxWithHeader)))
+	for _, server := range []string{"{{.Address}}", "{{.Host}}\n{{.Port}}", "{{.Port}} {{.Host}}"} {
+		format := eachServer(t, server+"{{if .Proxy}} header{{end}}")
+		first, err := format(inputOf(mx(1), mx(2)), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := Options{Last: first.Text}
+		expect := func(outcomes map[string]outcome, headers, attempts int, risks string) {
+			t.Helper()
+			o.outcomes = outcomes
+			file, err := format(nodes, o)
+			if err != nil || strings.Count(string(file.Text), "header") != headers || len(file.attempts) != attempts || risksOf(file) != risks {
+				t.Errorf("after %v, the file is %q with %q and %d attempts: %v", outcomes, file.Text, risksOf(file), len(file.attempts), err)
+			}
+			o.Last = file.Text
+		}
+		blocked := outcome{failure: "it does not answer"}
+		expect(map[string]outcome{}, 0, 2, "trusted mail-1 mail-2")
+		expect(map[string]outcome{"10.0.0.2:20025": {}, "10.0.0.3:20025": blocked}, 1, 2, "trusted mail-2")
+		expect(map[string]outcome{"10.0.0.3:20025": blocked}, 1, 1, "trusted mail-2")
+		expect(map[string]outcome{"10.0.0.3:20025": {}}, 2, 1, "")
+		expect(map[string]outcome{}, 2, 0, "")
 	}
 }
 

@@ -6,7 +6,6 @@ package render
 import (
 	"bytes"
 	"embed"
-	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -195,12 +194,9 @@ func Template(path string, file []byte) (Format, error) {
 // ownFile fills in an operator's template.
 func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 	can := abilities{anyHeader: true, own: true}
-	o.last = readOwnFile(o.Last)
+	o.last = readOwnFile(o.Last, in)
 	o.headerless = headerlessBackends(t, in, o, can)
 	config, text, err := execute(t, in, o, can)
-	if errors.Is(err, ErrUnsafe) && slices.ContainsFunc(config.Notes, func(n Note) bool { return n.Kind == WrongHeader }) {
-		return File{}, fmt.Errorf("%w\n  fix: if the nodes have a port for the header, %s", err, sendHeader)
-	}
 	if err != nil {
 		return File{}, err
 	}
@@ -229,7 +225,7 @@ func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 }
 
 func fileOfTemplate(t *template.Template, config *Config, text []byte, o Options) File {
-	file := File{Text: text, Notes: config.Notes, Risks: config.risks}
+	file := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts}
 	if writesPorts(t, config, config.Backends...) {
 		file.addresses = config.ownAddresses(o)
 	}

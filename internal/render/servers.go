@@ -95,7 +95,6 @@ func (c *Config) addServers(b *Backend, o Options, can abilities) {
 		}
 	}
 	all = c.choose(j, all)
-	c.noteIgnoredHeader(b, o)
 	// After the drain of its last node, a backend keeps its port. The other nodes get no clients.
 	if inUse := slice.Filter(all, func(node choice) bool { return isInUse(node.from) }); len(inUse) > 0 {
 		all = inUse
