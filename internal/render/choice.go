@@ -26,6 +26,9 @@ func (c *Config) choose(j judge, all []choice) []choice {
 			}
 		}
 	}
+	if j.o.last.ownHasSMTP { // the operator's config had that port, and the next start makes it safe
+		kept[v1.RiskKind_RISK_KIND_AWAITS_START] = true
+	}
 	for i := range all {
 		all[i].chosen = j.best(all[i].offers, kept)
 	}
@@ -38,7 +41,11 @@ func (c *Config) choose(j judge, all []choice) []choice {
 		stayAlike(all, kept)
 	}
 	shareName(j, all)
-	return slices.DeleteFunc(all, func(node choice) bool { return !j.b.admit(node, kept) })
+	all = slices.DeleteFunc(all, func(node choice) bool { return !j.b.admit(node, kept) })
+	if slices.ContainsFunc(all, func(node choice) bool { return node.chosen.GetsClients }) { // the others join after their start
+		j.b.findings = slices.DeleteFunc(j.b.findings, func(f finding) bool { return f.leftOut && f.kind == v1.RiskKind_RISK_KIND_AWAITS_START })
+	}
+	return all
 }
 
 // listed returns the offer that the last file has.

@@ -16,7 +16,9 @@ import (
 type lastFile struct {
 	// exists is false if Roster has not written the file.
 	exists bool
-	routes []*lastRoute
+	// ownHasSMTP is true if the file is the operator's own config, and listens at port 25.
+	ownHasSMTP bool
+	routes     []*lastRoute
 	// holders has the stores for which the file reserves its ports. A file of 0.5.0 has none.
 	holders []holder
 	// words is nil unless the file is from an operator's template.
@@ -48,10 +50,12 @@ var (
 	nameLine    = regexp.MustCompile(`^\s+"~.*" (\S+); # for (\S+)(?: by (\S+))?`)
 )
 
-// readLastFile reads a file that a built-in format has written. For any other text, the result is zero.
+var listensAtSMTP = regexp.MustCompile(`(?m)^\s*(bind|listen)\s+(\S*:)?25\b`).Match
+
+// readLastFile reads a file that a built-in format has written. Any other text has no routes.
 func readLastFile(text []byte) lastFile {
 	if !bytes.HasPrefix(text, []byte(firstLine)) {
-		return lastFile{}
+		return lastFile{ownHasSMTP: listensAtSMTP(text)}
 	}
 	f := lastFile{exists: true}
 	servers, proofs := serversIn(string(text)), proofsIn(string(text))

@@ -11,6 +11,9 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// inbound is the service to which other mail servers send.
+const inbound = "smtp-inbound"
+
 // offer is one endpoint at which a backend could reach a node.
 type offer struct {
 	Server
@@ -51,10 +54,13 @@ func (j judge) addressHazards(s *v1.BackendServer, e *v1.Endpoint) (all []hazard
 	if setting := trust.Setting(s.GetTrust(), e.GetPort(), j.sources(e)...); setting != "" {
 		all = append(all, hazard{v1.RiskKind_RISK_KIND_TRUSTED, oneLine(setting)})
 	}
+	lacksHeader := trust.NeedsHeader(j.b.Service) && !j.o.AllowOneAddress
 	switch {
 	case j.can.own: // a template may be for a firewall or for a list of targets
-	case trust.NeedsHeader(j.b.Service) && !j.o.AllowOneAddress && !s.GetTrust().GetAwaitsHeader():
+	case lacksHeader && !s.GetTrust().GetAwaitsHeader():
 		all = append(all, hazard{kind: v1.RiskKind_RISK_KIND_ONE_ADDRESS})
+	case lacksHeader && j.b.Service == inbound: // such a daemon bans no balancer, but it would refuse mail for SPF
+		all = append(all, hazard{kind: v1.RiskKind_RISK_KIND_AWAITS_START})
 	case trustIsUnknown(s):
 		all = append(all, hazard{kind: v1.RiskKind_RISK_KIND_TRUST_UNKNOWN})
 	}

@@ -101,7 +101,7 @@ type NoteKind uint8
 const (
 	// BadText means that a node sent a name or an address that no config can hold.
 	BadText NoteKind = iota + 1
-	// NoPort means that two backends wanted one port, so that one got none.
+	// NoPort means that a backend has no port, since another one has it, or since its daemons await their start.
 	NoPort
 	// NoAgentPort means that nodes cannot tell the balancer of their drains.
 	NoAgentPort

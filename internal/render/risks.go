@@ -64,8 +64,11 @@ func (c *Config) collectRisks(can abilities) {
 		r.Nodes = slices.Compact(r.GetNodes())
 		r.OfTemplate = can.own
 		kind := Kept
-		if r.GetLeftOut() {
+		switch {
+		case isRefusal(r):
 			kind = Refused
+		case r.GetLeftOut():
+			kind = NoPort
 		}
 		c.note(kind, "%s", riskText(r))
 	}
@@ -73,9 +76,15 @@ func (c *Config) collectRisks(can abilities) {
 
 func riskText(r *v1.BalancerRisk) string { return reasons.Text(reasons.OfBalancerRisk("", r)) }
 
+// isRefusal reports whether a part is left out until a config changes. A daemon that only awaits its start
+// needs the balancer's other ports for that start.
+func isRefusal(r *v1.BalancerRisk) bool {
+	return r.GetLeftOut() && r.GetKind() != v1.RiskKind_RISK_KIND_AWAITS_START
+}
+
 // refusal returns an ErrUnsafe that names what a config leaves out, or nil.
 func refusal(risks []*v1.BalancerRisk) error {
-	texts := slice.Map(slice.Filter(risks, (*v1.BalancerRisk).GetLeftOut), riskText)
+	texts := slice.Map(slice.Filter(risks, isRefusal), riskText)
 	if len(texts) == 0 {
 		return nil
 	}

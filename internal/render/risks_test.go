@@ -189,6 +189,21 @@ func TestANodeMovesToItsNewPortOnlyAfterThatHasAnswered(t *testing.T) {
 	})
 }
 
+func TestPort25OpensOnlyOnceADaemonTakesTheHeader(t *testing.T) {
+	eachBalancer(t, func(b *balancer) {
+		awaiting := func(number int) *v1.Node {
+			n := trusting(mx(number, "imap:143"))
+			n.Claims.Services[1].Daemon, n.Daemons[0].Trust.AwaitsHeader = "postfix", true
+			return n
+		}
+		b.expect("143> 1:143 2:143", "no awaits_start mail-1 mail-2", awaiting(1), awaiting(2))
+		b.expect("25> 3:25, 143> 1:143 2:143", "", awaiting(1), awaiting(2), nodeOf(3, "", "smtp-inbound:25+v1"))
+
+		b.options.Last = []byte("frontend mx\n  bind :25\n")
+		b.expect("25> 1:25 2:25, 143> 1:143 2:143", "awaits_start mail-1 mail-2", awaiting(1), awaiting(2))
+	})
+}
+
 func TestWebPasswordsGetNoNewWayWithoutTLS(t *testing.T) {
 	eachBalancer(t, func(b *balancer) {
 		plain, both := nodeOf(1, "", "webdav:80"), nodeOf(1, "", "webdav:80", "webdav:443+tls")

@@ -32,6 +32,7 @@ func TestAnUnsafePartOfABalancersConfigPagesUnlessItIsLeftOut(t *testing.T) {
 	}
 	for _, kind := range []v1.RiskKind{
 		v1.RiskKind_RISK_KIND_TRUSTED, v1.RiskKind_RISK_KIND_ONE_ADDRESS, v1.RiskKind_RISK_KIND_PLAIN_PASSWORDS, v1.RiskKind_RISK_KIND_MIXED_STORES,
+		v1.RiskKind_RISK_KIND_UNVERIFIED, v1.RiskKind_RISK_KIND_AWAITS_START,
 	} {
 		expect(&storev1.ReportRenderer{Risks: []*v1.BalancerRisk{{Kind: kind}}}, true, true)
 		expect(&storev1.ReportRenderer{Risks: []*v1.BalancerRisk{{Kind: kind, LeftOut: true}}}, true, false)
