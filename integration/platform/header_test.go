@@ -53,6 +53,21 @@ func (p *fixture) awaitFaults(codes ...string) {
 	})
 }
 
+// dovecotBlamesTheStranger uses a wrong password on a platform with one host. Dovecot slows the logins of the
+// address that it sees then.
+func (p *fixture) dovecotBlamesTheStranger() {
+	p.T.Helper()
+	if _, err := p.stranger().Login(p.NextUser(), "old password"); err == nil {
+		p.T.Fatal("a wrong password works")
+	}
+	cluster.Until(p.T, platform.Bound, "Dovecot blames the stranger", func() error {
+		blames := func(line string) bool {
+			return strings.Contains(line, "auth failed") && strings.Contains(line, "rip="+p.Backend.Net.Address)
+		}
+		return unless(slices.ContainsFunc(strings.Split(p.Hosts[0].Log("dovecot"), "\n"), blames), "its log has no such line")
+	})
+}
+
 func TestTheJoinGivesTheDaemonsEachClientsOwnAddress(t *testing.T) {
 	require.Long(t)
 	t.Parallel() // it waits most of the time
@@ -75,16 +90,7 @@ func TestTheJoinGivesTheDaemonsEachClientsOwnAddress(t *testing.T) {
 	if err := p.Client().HandIn(p.NewMessage(platform.Far, platform.Far)); err != nil {
 		t.Errorf("a host in mynetworks cannot relay: %v", err)
 	}
-	// Dovecot slows the logins of the address that it sees here.
-	if _, err := p.stranger().Login(p.NextUser(), "old password"); err == nil {
-		t.Fatal("a wrong password works")
-	}
-	cluster.Until(t, platform.Bound, "Dovecot blames the stranger", func() error {
-		blames := func(line string) bool {
-			return strings.Contains(line, "auth failed") && strings.Contains(line, "rip="+p.Backend.Net.Address)
-		}
-		return unless(slices.ContainsFunc(strings.Split(h.Log("dovecot"), "\n"), blames), "its log has no such line")
-	})
+	p.dovecotBlamesTheStranger()
 
 	isClosed := func() error {
 		conn, err := p.Backend.Net.Dial(h.Net.Address + ":20025")
@@ -201,14 +207,12 @@ func (p *fixture) keepWorking() (end func() error) {
 	return end
 }
 
-func TestAnOpenRelayOfTheLastReleaseServesAndPagesUntilThePrintedFixEndsIt(t *testing.T) {
-	require.Long(t)
-	t.Parallel() // it waits most of the time
-	p := boot(t, platform.Options{Configure: trustsBalancer + "\necho 'shutdown_clients = no' >>/etc/dovecot/local.conf"})
-	if p == nil {
-		return
-	}
-	released, _ := cluster.Release(t, "../..", "0.5.0")
+// keepsSessions lets a reload of Dovecot end no session.
+const keepsSessions = "echo 'shutdown_clients = no' >>/etc/dovecot/local.conf"
+
+// serveAsLastRelease starts the agents and the renderer of 0.5.0. upgrade replaces the renderer, and then the agents.
+func (p *fixture) serveAsLastRelease() (upgrade func()) {
+	released, _ := cluster.Release(p.T, "../..", "0.5.0")
 	for _, h := range p.Hosts {
 		h.Agent.Program = released
 	}
@@ -216,26 +220,56 @@ func TestAnOpenRelayOfTheLastReleaseServesAndPagesUntilThePrintedFixEndsIt(t *te
 	p.Serve()
 	var renderer *cluster.Process
 	var flags []string
-	p.Balancer = haproxy.Follow(t, func(name string, args ...string) *cluster.Process {
+	p.Balancer = haproxy.Follow(p.T, func(name string, args ...string) *cluster.Process {
 		flags, renderer = args, p.BackgroundOf(released, name, args...)
 		return renderer
 	}, haproxy.AsRendered, "--bind", netns.Hub, "--name", "lb")
 	for _, service := range platform.Services() {
 		p.Balancer.Await(service, p.Names()...)
 	}
+	return func() {
+		renderer.Stop()
+		p.Background("upgraded-renderer", flags...)
+		p.awaitFaults(reasons.BalancerHidesClients)
+		for _, h := range p.Hosts {
+			h.Agent.Stop()
+			h.Agent.Program = cluster.Binary(p.T)
+			h.Agent.Start()
+		}
+	}
+}
+
+func TestPortsOfTheLastReleaseWithoutTheHeaderServeAndPageUntilThePrintedFix(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	p := boot(t, platform.Options{Hosts: 1, Configure: keepsSessions})
+	if p == nil {
+		return
+	}
+	upgrade := p.serveAsLastRelease()
+	end := p.keepWorking()
+	upgrade()
+	p.AwaitUnsafe(platform.Bound, reasons.BalancerHidesClients, "roster agent proxy-header")
+	p.Hosts[0].Sh(`"$ROSTER" agent proxy-header --yes`)
+	cluster.Until(t, platform.Bound, "status is OK", p.StatusOK)
+	p.Must(end())
+	p.dovecotBlamesTheStranger()
+}
+
+func TestAnOpenRelayOfTheLastReleaseServesAndPagesUntilThePrintedFixEndsIt(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	p := boot(t, platform.Options{Configure: trustsBalancer + "\n" + keepsSessions})
+	if p == nil {
+		return
+	}
+	upgrade := p.serveAsLastRelease()
 	if got := p.privileges(); len(got) != 2 {
 		t.Fatalf("with the last release, a stranger can only %v", got)
 	}
 
 	end := p.keepWorking()
-	renderer.Stop()
-	p.Background("upgraded-renderer", flags...)
-	p.awaitFaults(reasons.BalancerHidesClients)
-	for _, h := range p.Hosts {
-		h.Agent.Stop()
-		h.Agent.Program = cluster.Binary(t)
-		h.Agent.Start()
-	}
+	upgrade()
 	p.awaitFaults(reasons.BalancerIsTrusted, reasons.DaemonTrustsBalancer)
 	t.Log(p.CLI("status").Stdout)
 

@@ -56,6 +56,18 @@ func useAllAt(ctx context.Context, host string) error {
 		web("PROPFIND", "/dav/", http.StatusMultiStatus), web(http.MethodGet, "/jmap", http.StatusUnauthorized))
 }
 
+func (s *fixture) nginxFile() string { return filepath.Join(s.Dir, "nginx.conf") }
+
+// followWithNginx returns the arguments of a renderer that starts and reloads nginx.
+func (s *fixture) followWithNginx() []string {
+	file := s.nginxFile()
+	nginx := fmt.Sprintf("nginx -e %s -g 'pid %s;' -c ", filepath.Join(s.Dir, "nginx.log"), filepath.Join(s.Dir, "nginx.pid"))
+	return []string{
+		"endpoint", "render", "--format", "nginx", "--out", file, "--watch",
+		"--check", nginx + "{file} -t", "--reload", nginx + file + " -s reload || " + nginx + file,
+	}
+}
+
 func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T) {
 	require.Long(t)
 	require.Nginx(t)
@@ -67,10 +79,8 @@ func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T
 	s.add("a")
 	s.add("a")
 	s.apply("unified", "{name: all, services: [imap, smtp-inbound, jmap, webdav], all: true}")
-	file := filepath.Join(s.Dir, "nginx.conf")
-	nginx := fmt.Sprintf("nginx -e %s -g 'pid %s;' -c ", filepath.Join(s.Dir, "nginx.log"), filepath.Join(s.Dir, "nginx.pid"))
-	render := s.Background("render", "endpoint", "render", "--format", "nginx", "--bind", netns.Hub, "--https-cert", s.httpsCert(),
-		haproxy.NoHeader, plainToNodes, "--out", file, "--watch", "--check", nginx+"{file} -t", "--reload", nginx+file+" -s reload || "+nginx+file)
+	file := s.nginxFile()
+	render := s.Background("render", append(s.followWithNginx(), "--bind", netns.Hub, "--https-cert", s.httpsCert(), haproxy.NoHeader, plainToNodes)...)
 	cluster.Until(t, bound, "nginx serves", func() error { return useAll(t.Context()) })
 
 	work := repeat(t, time.Second/4, useAll)
