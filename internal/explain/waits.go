@@ -38,7 +38,7 @@ var lacks = []string{reasons.FloorBlocksMove, reasons.LastNodeOfStore, reasons.L
 var faults = []string{
 	reasons.OthersUnproven, reasons.SickNodesNeedIt, reasons.LastValidCertificate, reasons.UsersNotBegun,
 	reasons.SecondDovecot, reasons.StorageMissing,
-	reasons.EvidenceHolds, reasons.ServiceCheckFails,
+	reasons.EvidenceHolds, reasons.BalancerHolds, reasons.ServiceCheckFails,
 }
 
 // keepUsers has the causes for which Dovecot's users get no other node without a repair.

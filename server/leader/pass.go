@@ -13,6 +13,7 @@ import (
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/status/review"
 )
 
 // pass proposes the next wave, if there is one.
@@ -58,6 +59,9 @@ func (l *Loop) advance(ctx context.Context, state *fsm.State, view rollout.View,
 // waits reports whether a whole step must wait. It removes the moves that wait for balancers.
 func (l *Loop) waits(state *fsm.State, view rollout.View, step *rollout.Step, clock time.Time) bool {
 	if l.waitsForUnheard(state, view, *step, clock) || step.WaitForBalancers(view) && len(step.Moves) == 0 {
+		return true
+	}
+	if step.SpareBalancers(view, review.Balancers(state, view.Now)) && len(step.Moves) == 0 {
 		return true
 	}
 	return (len(step.Moves) > 0 || partsDiffer(state, step.Parts)) && l.waitsForReturning(state, view.Now)

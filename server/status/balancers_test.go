@@ -1,11 +1,15 @@
 package status
 
 import (
+	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"roster/fsm"
 	"roster/integration/rig/fixture"
 	"roster/internal/explain"
+	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/problems"
@@ -65,4 +69,42 @@ func TestADaemonThatTrustsABalancerPagesUntilThatHasLeftTheOldPort(t *testing.T)
 	expect("without the trust", false)
 	trust.UnguardedPorts = []uint32{20025}
 	expect("without the firewall rule", true)
+}
+
+func TestADrainWaitsUnlessEachBalancerHasAnotherNode(t *testing.T) {
+	cannotUse := func(nodes ...string) *storev1.ReportRenderer {
+		return &storev1.ReportRenderer{Unusable: []*v1.UnusableServers{{Service: "imap", Nodes: nodes}}}
+	}
+	for name, c := range map[string]struct {
+		report *storev1.ReportRenderer
+		// silentFor passes between the report and the start on n-3.
+		silentFor time.Duration
+		waits     bool
+	}{
+		"it works":                      {&storev1.ReportRenderer{}, 0, false},
+		"it can use one other node":     {cannotUse("n-2"), 0, false},
+		"it can use no other node":      {cannotUse("n-2", "n-3"), 0, true},
+		"it cannot use that one either": {cannotUse("n-1", "n-2", "n-3"), 0, false},
+		"its reload fails":              {&storev1.ReportRenderer{Failure: "the reload failed"}, 0, true},
+		"it is silent, and knows n-2":   {&storev1.ReportRenderer{}, time.Hour, false},
+		"it is silent, and lacks n-3":   {cannotUse("n-2"), time.Hour, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			log := serving(t)
+			time.Sleep(time.Second)
+			c.report.Name = "lb"
+			log.Must(fsm.Command(c.report))
+			time.Sleep(c.silentFor)
+			log.Register("n-3", "imap")
+			log.Obey("n-3")
+			log.Must(fsm.Command(&storev1.DrainNode{Id: "n-1", Drained: true}))
+			log.Move("n-3", v1.Action_ACTION_START, "imap", "test", "imap")
+			log.Obey("n-3")
+			time.Sleep(time.Minute)
+			all := of(log.Machine.State()).GetSentences()
+			if waits := slices.ContainsFunc(all, func(r *v1.Reason) bool { return r.GetCode() == reasons.BalancerHolds }); waits != c.waits {
+				t.Errorf("%s: status says %v", name, reasons.Keys(all))
+			}
+		})
+	}
 }

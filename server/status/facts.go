@@ -10,6 +10,7 @@ import (
 	"roster/fsm/whatif"
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
+	"roster/server/status/review"
 )
 
 // facts has what several sources of problems need.
@@ -86,6 +87,7 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held
 	step.WaitForBalancers(view)
+	step.SpareBalancers(view, review.Balancers(in.State, view.Now))
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
 	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.hasOtherSource)
 	s.Settled = f.settled(s, in, waiting)

@@ -12,6 +12,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/problems"
+	"roster/server/status/review"
 )
 
 // Rollout returns the operator's last order and its progress. It is computed from the
@@ -30,6 +31,7 @@ func Rollout(in Input) *v1.Rollout {
 	view := cluster.Rollout(top, target)
 	step := rollout.Next(view)
 	step.WaitForBalancers(view)
+	step.SpareBalancers(view, review.Balancers(state, view.Now))
 	return rolloutOf(in, target, step.Waiting)
 }
 
