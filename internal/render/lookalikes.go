@@ -20,7 +20,8 @@ func (p proof) looksLike(other proof) bool {
 }
 
 func hasLookalike(node choice, all []choice) bool {
-	return slices.ContainsFunc(all, func(other choice) bool { return node.chosen.proof.looksLike(other.chosen.proof) })
+	isLookalike := func(other choice) bool { return node.chosen.proof.looksLike(other.chosen.proof) }
+	return node.chosen.Pinned && slices.ContainsFunc(all, isLookalike)
 }
 
 // stayPlain keeps a backend at the plain HTTP of the last file, if TLS would cost it one of its nodes.
