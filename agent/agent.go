@@ -144,9 +144,6 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 	defer func() { _ = thishost.Unlock(lock) }() // the end of the process also releases it
 	a.instance = instance
-	for _, path := range config.ReadableSecrets(a.cfg) {
-		a.log.Warn("every user of this host may read a secret", "file", path, "fix", "chmod o-r "+path)
-	}
 	a.refreshFreeze()
 	a.link.Load()
 	a.forgetPeerPorts(ctx)

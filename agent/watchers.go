@@ -8,6 +8,7 @@ import (
 	"roster/agent/watch"
 	"roster/agent/watch/mailcert"
 	"roster/agent/watch/queue"
+	"roster/agent/watch/secretfiles"
 	"roster/agent/watch/sender"
 	"roster/agent/watch/trusted"
 	"roster/agent/watch/users"
@@ -24,6 +25,7 @@ var watchers = []watch.Kind{
 	sender.Kind,
 	trusted.Kind,
 	users.Kind,
+	secretfiles.Kind,
 }
 
 // watchedDaemon returns what the watchers of a daemon are made from. driver is the one inside any gate.
@@ -52,6 +54,7 @@ func (a *Agent) watchedHost() watch.Host {
 		Fence:     a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
 		ProtectPeerPorts: a.cfg.Peers.ProtectPorts,
 		Callers:          func() []mailserver.Caller { return known.Callers(a.cfg.Daemons) },
+		SecretFaults:     func() []error { return config.SecretFaults(a.cfg) },
 		Held:             a.held, Monitor: a.monitor, AwaitFirstProbes: a.awaitFirstProbes, Ticks: a.ticks, Log: a.log,
 	}
 }

@@ -151,7 +151,7 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.services = rpc.Member{
 		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
 		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends, Dev: m.cfg.Dev,
-		OpenToHost: m.isOpenToHost(),
+		OpenToHost: m.isOpenToHost(), ReadableKeys: m.readableKeys,
 	}
 	m.grpc = m.newAPIServer(certs.api, false)
 	return nil

@@ -12,9 +12,12 @@ import (
 	"time"
 
 	"roster/client/identity"
+	"roster/internal/slice"
+	"roster/internal/thishost"
 	"roster/proto/hostport"
 	"roster/proto/pause"
 	"roster/server/trust/accept"
+	"roster/server/trust/authority"
 	"roster/server/trust/party"
 )
 
@@ -82,6 +85,14 @@ func (m *Member) mayLackCertificates(address string) error {
 // the cluster that way. A network in memory has no such accounts.
 func (m *Member) isOpenToHost() bool {
 	return !m.cfg.secure() && !m.cfg.Dev && !m.identity.NoCertificates && m.cfg.Network.Listen == nil
+}
+
+// readableKeys returns this member's secret keys that every account on its host can read.
+func (m *Member) readableKeys() []string {
+	if !m.cfg.secure() {
+		return nil
+	}
+	return slice.Filter(append(authority.KeyFiles(m.cfg.Dir), m.cfg.TLS.Key), thishost.ReadableByAll)
 }
 
 func onlyLoopback(address string) error {

@@ -11,7 +11,7 @@ import (
 	"roster/proto/strictyaml"
 )
 
-// Tolerated returns the values that break a rule of the members, or nil. Validate accepts
+// Tolerated returns the values that break a newer rule, or nil. Validate accepts
 // them if the agent ran before, so that an upgrade does not keep it from starting.
 func (c Config) Tolerated() error { return c.limitFindings().Err() }
 
@@ -32,7 +32,7 @@ func RanBefore(c Config) bool {
 	return c.Dir != "" && (err != nil || m.Set != nil)
 }
 
-// limitFindings checks the rules for the values of a node that members apply too.
+// limitFindings checks the rules for the values of a node that members apply too, and the rights of secret files.
 func (c Config) limitFindings() strictyaml.Findings {
 	f, root := &checker{Config: c}, strictyaml.Path{}
 	count := func(at strictyaml.Path, most, count int, noun string) {
@@ -68,6 +68,10 @@ func (c Config) limitFindings() strictyaml.Findings {
 		}
 	}
 	count(root.To("daemons"), naming.MaxServices, services, "services")
+	for _, file := range c.readableSecrets() {
+		cause, fix := file.fault()
+		f.Add("", file.at, cause, fix)
+	}
 	return f.Findings
 }
 

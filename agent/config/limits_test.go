@@ -1,7 +1,9 @@
 package config
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -51,5 +53,29 @@ func TestTheLastSetSaysWhetherANodeWasActivated(t *testing.T) {
 		if err := setfile.Write(filepath.Join(c.Dir, setfile.Name), setfile.Content{Set: set}); err != nil || c.Mode() != want {
 			t.Errorf("with the set %v, the mode is %v: %v", set, c.Mode(), err)
 		}
+	}
+}
+
+func TestAPasswordFileThatEveryAccountCanReadIsRefusedUnlessTheAgentRanBefore(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "password")
+	must := func(errs ...error) {
+		if err := errors.Join(errs...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	src := fmt.Appendf(nil, "node: mail-1\ndir: %s\nmembers: [127.0.0.1:7401]\ndaemons: [{driver: external, storage: local, "+
+		"check: {user: ann, password_file: %s}, services: [{name: imap, endpoints: [{host: 127.0.0.1, port: 143}]}]}]\n", dir, file)
+	must(os.WriteFile(file, nil, 0o640), os.Chmod(dir, 0o755), os.Chmod(filepath.Dir(dir), 0o755))
+	if c, err := parseConfig("agent.yaml", src, nil); err != nil || len(SecretFaults(c)) > 0 {
+		t.Fatalf("a file that only a group can read: %v", err)
+	}
+	must(os.Chmod(file, 0o644))
+	if _, err := parseConfig("agent.yaml", src, nil); err == nil {
+		t.Error("a new agent accepts it")
+	}
+	must(setfile.Write(filepath.Join(dir, setfile.Name), setfile.Content{Set: &v1.AssignmentSet{Generation: 1, Empty: true}}))
+	if c, err := parseConfig("agent.yaml", src, nil); err != nil || c.Tolerated() == nil || len(SecretFaults(c)) != 1 {
+		t.Errorf("an agent that ran before must start, and report the file: %v", err)
 	}
 }

@@ -10,6 +10,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"roster/internal/diagnosis"
+	"roster/internal/slice"
+	"roster/internal/thishost"
+	"roster/proto/strictyaml"
 )
 
 // ErrWritable means that another user could change the config, and so run programs as
@@ -85,17 +90,34 @@ func checkOwner(path string, risk error) error {
 	return nil
 }
 
-// ReadableSecrets returns the files with keys and passwords that every user of the host
-// may read. Read access for a group, such as Debian's ssl-cert, is acceptable.
-func ReadableSecrets(c Config) (paths []string) {
-	secrets := []string{c.TLS.Key}
-	for _, d := range c.Daemons {
-		secrets = append(secrets, d.GetCheck().GetPasswordFile(), softwareOf(d).passwordFile)
+// secretFile is a file with a key or a password, and the key of the config that names it.
+type secretFile struct {
+	path string
+	at   strictyaml.Path
+}
+
+// readableSecrets returns the secret files that every account of the host can read. Read access for
+// a group, such as Debian's ssl-cert, is acceptable.
+func (c Config) readableSecrets() []secretFile {
+	root := strictyaml.Path{}
+	files := []secretFile{{c.TLS.Key, root.To("tls").To("key")}}
+	for i, d := range c.Daemons {
+		at := root.To("daemons").Item(i)
+		files = append(files, secretFile{d.GetCheck().GetPasswordFile(), at.To("check").To("password_file")}, secretFile{softwareOf(d).passwordFile, at})
 	}
-	for _, path := range secrets {
-		if info, err := os.Stat(path); err == nil && info.Mode()&0o004 != 0 {
-			paths = append(paths, path)
-		}
+	return slice.Filter(files, func(f secretFile) bool { return f.path != "" && thishost.ReadableByAll(f.path) })
+}
+
+func (f secretFile) fault() (cause, fix string) {
+	return "every account on the host can read the secret in " + f.path,
+		"run `chmod o= " + f.path + "`. If the agent only observes, also give the file to the group " + agentGroup
+}
+
+// SecretFaults returns an error for each file with a key or a password that every account of the host can read.
+func SecretFaults(c Config) (faults []error) {
+	for _, file := range c.readableSecrets() {
+		cause, fix := file.fault()
+		faults = append(faults, diagnosis.Errorf("%s; fix: %s", cause, fix))
 	}
-	return paths
+	return faults
 }

@@ -4,12 +4,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
-
-	"roster/client/identity"
 )
 
 func TestAConfigThatOthersMayChangeIsRefused(t *testing.T) {
@@ -39,21 +36,6 @@ func TestAConfigThatOthersMayChangeIsRefused(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestSecretsThatAllUsersMayReadAreFound(t *testing.T) {
-	dir := t.TempDir()
-	open, group := filepath.Join(dir, "open.pem"), filepath.Join(dir, "group.pem")
-	err := errors.Join(os.WriteFile(open, nil, 0o600), os.WriteFile(group, nil, 0o600), os.Chmod(open, 0o644), os.Chmod(group, 0o640))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := ReadableSecrets(Config{TLS: identity.Files{Key: open}}); !slices.Equal(got, []string{open}) {
-		t.Error(got)
-	}
-	if got := ReadableSecrets(Config{TLS: identity.Files{Key: group}}); len(got) != 0 {
-		t.Error(got)
 	}
 }
 

@@ -26,9 +26,6 @@ func (l *Link) newCredentials() (credentials.TransportCredentials, error) {
 	if who.Role != identity.Agent || who.Name != l.cfg.Node {
 		return nil, fmt.Errorf("certificate %s is for %s, this is the agent of node %s: issue one with role agent and that name", l.cfg.TLS.Cert, who.URI(), l.cfg.Node)
 	}
-	for _, path := range identity.Exposed(l.cfg.TLS.Key) {
-		l.log.Warn("everybody on this host can read or change a secret key; fix: chmod 600 "+path, "file", path)
-	}
 	config, err := l.clientTLS()
 	if err != nil {
 		return nil, err

@@ -64,6 +64,8 @@ type Host struct {
 	Balancers []netip.Prefix
 	// Callers returns the MTAs of the host.
 	Callers func() []mailserver.Caller
+	// SecretFaults returns an error for each secret file of the config that every account can read.
+	SecretFaults func() []error
 
 	Held    Held
 	Monitor *monitor.Monitor

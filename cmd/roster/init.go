@@ -10,6 +10,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
+	"roster/internal/thishost"
 	"roster/proto/hostport"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
@@ -81,7 +82,7 @@ func (p *memberFlags) firstCertificates(cluster string, validity time.Duration, 
 	case without:
 		return none, nil
 	case !external.IsZero():
-		return raftnode.Certificates{External: true}, nil
+		return raftnode.Certificates{External: true}, checkKeyIsPrivate(external)
 	}
 	if old := identity.In(p.dir); old.Exist() && raftnode.CheckUnused(p.dir) == nil {
 		return none, fmt.Errorf("init: %s exists already, and would be overwritten\n  fix: name another folder with --data, or move this one away", old.Cert)
@@ -91,6 +92,14 @@ func (p *memberFlags) firstCertificates(cluster string, validity time.Duration, 
 		return none, fmt.Errorf("init: %w", err)
 	}
 	return p.certificatesFrom(first), nil
+}
+
+// checkKeyIsPrivate returns an error if every account of the host could act as the new member.
+func checkKeyIsPrivate(member identity.Files) error {
+	if thishost.ReadableByAll(member.Key) {
+		return fmt.Errorf("every account on this host can read the secret key %[1]s\n  fix: chmod o= %[1]s", member.Key)
+	}
+	return nil
 }
 
 func newInit(sh *shell) *cobra.Command {

@@ -52,7 +52,7 @@ but only if the members then still have a quorum.`,
 	cmd.Flags().StringVar(&place.replace, "replace", "", "replace this `member`, given by its name or id")
 	must(cmd.RegisterFlagCompletionFunc("replace", sh.complete(memberNames)))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := place.validate(); err != nil {
+		if err := cmp.Or(place.validate(), checkKeyIsPrivate(sh.connect.Files)); err != nil {
 			return err
 		}
 		if err := place.checkStart(cmd.Context(), sh); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"roster/client/identity"
 	"roster/client/jsonform"
 	"roster/integration/rig/require"
 	"roster/internal/explain"
@@ -19,6 +20,10 @@ func asOtherAccount(t *testing.T) { t.Setenv("XDG_CONFIG_HOME", t.TempDir()) }
 
 // isOpen reports whether status pages because the cluster has no certificates.
 func (c *ownCluster) isOpen(member *ownMember) bool {
+	return c.pagesFor(reasons.NoCertificates, member)
+}
+
+func (c *ownCluster) pagesFor(cause string, member *ownMember) bool {
 	c.t.Helper()
 	c.until("the member has the state", func() bool { return member.member.State().Cluster() != nil })
 	status := &v1.Status{}
@@ -26,7 +31,7 @@ func (c *ownCluster) isOpen(member *ownMember) bool {
 		c.t.Fatal(err)
 	}
 	return slices.ContainsFunc(status.GetFindings(), func(f *v1.Finding) bool {
-		return f.GetCause().GetCode() == reasons.NoCertificates && explain.Unsafe(f)
+		return f.GetCause().GetCode() == cause && explain.Unsafe(f)
 	})
 }
 
@@ -37,7 +42,7 @@ func TestAfterAPlainInitOnlyItsUserIsAnAdmin(t *testing.T) {
 	freeze := []string{"freeze", "--for", "1h", "--reason", "a test", "--member", c.first.address}
 	c.ok(append(freeze, "--timeout", "1m")...)
 	if c.isOpen(c.first) {
-		t.Error("status says that there are no certificates")
+		t.Error("status reports missing certificates")
 	}
 	asOtherAccount(t)
 	if _, err := verb(t, freeze...); err == nil {
@@ -88,4 +93,34 @@ func TestAnOlderClusterWithoutCertificatesPagesUntilItHasAnAuthority(t *testing.
 	}
 	config := writeFile(t, filepath.Join(c.dir, "agent.yaml"), "node: mail-1\ndir: agent\nmembers: ["+c.first.address+"]\n")
 	c.ok("agent", "join", c.token("agent"), "--config", config, "--timeout", "1m")
+}
+
+func TestAMembersKeyThatEveryAccountCanReadPagesAndFoundsNoCluster(t *testing.T) {
+	require.Real(t)
+	asOtherAccount(t)
+	c := startOwnCluster(t)
+	files := identity.In(c.first.dir)
+	chmod := func(mode os.FileMode, paths ...string) {
+		for _, path := range paths {
+			if err := os.Chmod(path, mode); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for dir := c.first.dir; dir != os.TempDir(); dir = filepath.Dir(dir) {
+		chmod(0o755, dir)
+	}
+	if c.pagesFor(reasons.KeyReadable, c.first) {
+		t.Error("status pages for a private key")
+	}
+	chmod(0o644, files.Key)
+	if !c.pagesFor(reasons.KeyReadable, c.first) {
+		t.Error("status does not page")
+	}
+	found := c.newMember("m2").with("init", "--cluster", "d", "--ca", files.CA, "--cert", files.Cert, "--key", files.Key)
+	if _, err := verb(t, found...); err == nil {
+		t.Error("init accepts the key")
+	}
+	chmod(0o640, files.Key)
+	c.ok(found...)
 }

@@ -58,7 +58,7 @@ func startStalwart(t *testing.T, address string, trusted program.Object, before 
 	dir := t.TempDir()
 	config, password, store := filepath.Join(dir, "config.json"), filepath.Join(dir, "password"), "FAKE_STORE="+filepath.Join(dir, "store")
 	write(t, config, program.Stores{}.Config())
-	write(t, password, "secret")
+	writeSecret(t, password, "secret")
 	stalwart, err := program.Find(dir)
 	if err == nil {
 		err = stalwart.Prepare(config, "secret", []string{store}, func(now program.Settings) error {

@@ -189,6 +189,13 @@ func postfix(t *testing.T, dir string, on *netns.Host, number int) *host {
 	return h
 }
 
+func writeSecret(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
@@ -233,7 +240,7 @@ func setUpStalwarts(t *testing.T, dir string, server program.Program) {
 	t.Helper()
 	config := filepath.Join(dir, "config.json")
 	write(t, config, program.Stores{}.Config())
-	write(t, filepath.Join(dir, "password"), daemons.Password)
+	writeSecret(t, filepath.Join(dir, "password"), daemons.Password)
 	err := server.Prepare(config, daemons.Password, []string{"FAKE_STORE=" + filepath.Join(dir, "store")}, func(now program.Settings) error {
 		_, err := now.Create("x:MtaInboundThrottle", program.Object{"key": program.Object{"remoteIp": true}, "enable": true,
 			"rate": program.Object{"count": 5, "period": 1000}, "match": program.Object{"else": "remote_ip != '" + netns.Hub + "'"}})

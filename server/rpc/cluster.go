@@ -65,7 +65,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	faults, warnings := c.Peer.Secondaries.Problems(state, stale, time.Now())
 	s := c.status.Compute(status.Input{
 		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
-		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev, OpenToHost: c.OpenToHost,
+		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev, OpenToHost: c.OpenToHost, ReadableKeys: c.readableKeys(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		RefusedNodes:    append(refusedNodes, c.Hub.RefusedNodes()...),
 		MissingMetrics:  c.Hub.MissingMetrics(),
@@ -78,6 +78,13 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		s.Age = durationpb.New(age)
 	}
 	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: s}, nil
+}
+
+func (c *Cluster) readableKeys() []string {
+	if c.ReadableKeys == nil {
+		return nil
+	}
+	return c.ReadableKeys()
 }
 
 // GetPastStatus implements ClusterService.

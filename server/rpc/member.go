@@ -34,6 +34,8 @@ type Member struct {
 	Dev bool
 	// OpenToHost is as in status.Input.
 	OpenToHost bool
+	// ReadableKeys returns that field of status.Input. It may be nil.
+	ReadableKeys func() []string
 	// Survival returns what is known about the losses that a state would survive.
 	Survival func(*fsm.State) *v1.Survival
 	// Queries is the queue for what-if queries. All servers of a member share it.

@@ -32,6 +32,8 @@ type Input struct {
 	Dev bool
 	// OpenToHost means that the answering member has no certificates, so every account on its host is an admin.
 	OpenToHost bool
+	// ReadableKeys are the files with secret keys of the answering member that every account on its host can read.
+	ReadableKeys []string
 	// Contacts says whether members answer. A member without an entry is unknown.
 	Contacts map[string]Contact
 	// Conflicts are the processes that members refuse to talk to.

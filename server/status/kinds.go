@@ -44,6 +44,7 @@ var kinds = map[string]kind{
 	reasons.NameMixesStores: {effect: reasons.EffectMailAtRisk},
 	reasons.SenderFault:     {effect: reasons.EffectMailWaits, command: agentCheck},
 	reasons.MailStalls:      {effect: reasons.EffectMailWaits},
+	reasons.KeyReadable:     {effect: reasons.EffectExposed},
 
 	reasons.DaemonTrustsBalancer:  {effect: reasons.EffectExposed},
 	reasons.OldPortTrustsBalancer: {effect: reasons.EffectExposed},

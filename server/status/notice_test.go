@@ -60,12 +60,12 @@ func TestARefusedReloadIsTheFirstNote(t *testing.T) {
 	}
 }
 
-func TestARecoveryAdministratorPages(t *testing.T) {
-	log := serving(t)
-	report(log, "n-1", func(r *storev1.ReportNode) {
-		r.Reports[0].Notices = []*v1.Notice{{Code: health.RecoveryAdmin, Advice: true}}
-	})
-	if s := of(log.Machine.State()); s.GetState() == ok || !slices.ContainsFunc(s.GetFindings(), explain.Unsafe) {
-		t.Errorf("%v: %v", s.GetState(), s.GetFindings())
+func TestARecoveryAdministratorAndAReadableSecretPage(t *testing.T) {
+	for _, code := range []string{health.RecoveryAdmin, health.SecretReadable} {
+		log := serving(t)
+		report(log, "n-1", func(r *storev1.ReportNode) { r.Reports[0].Notices = []*v1.Notice{{Code: code, Advice: true}} })
+		if s := of(log.Machine.State()); s.GetState() == ok || !slices.ContainsFunc(s.GetFindings(), explain.Unsafe) {
+			t.Errorf("%s: %v: %v", code, s.GetState(), s.GetFindings())
+		}
 	}
 }

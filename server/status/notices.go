@@ -33,6 +33,8 @@ var unsafeNotices = map[string]string{
 	usergroup.WarnUnsafeWrites:     reasons.EffectMailAtRisk,
 	usergroup.WarnPasswordReadable: reasons.EffectExposed,
 	usergroup.WarnPortsOpen:        reasons.EffectExposed,
+	health.RecoveryAdmin:           reasons.EffectExposed,
+	health.SecretReadable:          reasons.EffectExposed,
 }
 
 func (t *sources) notice(notice node.Notice) *problem {
@@ -40,10 +42,6 @@ func (t *sources) notice(notice node.Notice) *problem {
 	effect, isUnsafe := unsafeNotices[notice.GetCode()]
 	p := faultIf(isUnsafe || notice.MayHideFailure() && !node.Observes(n), notice.Reason())
 	p.Planned, p.Priority = t.f.away[notice.Node], late
-	if notice.GetCode() == health.RecoveryAdmin {
-		p = fault(notice.Reason())
-		p.Effects = present(reasons.New(reasons.EffectExposed))
-	}
 	p.Shown = reasons.OfNotice(notice.Notice, "", reasons.List(notice.Services))
 	p.Shown.Args["nodes"] = notice.Node
 	p.Alike = problems.Except(p.Shown, "nodes")

@@ -32,7 +32,7 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.usersWithoutNode(), t.maintenance(), t.plannedOutages(),
 
 		seriesConflicts(f.nodes),
-		t.members(), t.missingAuthority(),
+		t.members(), t.missingAuthority(), t.readableKeys(),
 		t.lossesOfNodes(), t.agents(), t.identities(),
 		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(), t.mixedNames(),
