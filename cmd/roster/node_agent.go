@@ -60,7 +60,7 @@ func newNodeDeactivate(sh *shell) *cobra.Command {
 		Use:   "deactivate NODE",
 		Short: "Stop managing a node's services",
 		Long: `Stop managing a node's services. The services continue to run. From now on, the node's agent
-only reports.`,
+only reports. The command fails while the agent itself runs a Stalwart.`,
 		Example: "  roster node deactivate mail-3",
 	}
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {

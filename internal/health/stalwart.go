@@ -21,6 +21,12 @@ func HasStalwart(n *v1.Node) bool {
 		slices.ContainsFunc(n.GetDaemons(), func(d *v1.DaemonReport) bool { return d.GetSoftware() == stalwart })
 }
 
+// NeedsAgentForRestart reports whether a node has services of a Stalwart that only its agent restarts.
+func NeedsAgentForRestart(n *v1.Node) bool {
+	ofStalwart := func(a *v1.Assignment) bool { return node.Claim(n, a.GetService()).GetDriver() == stalwart }
+	return !node.Observes(n) && slices.ContainsFunc(n.GetAssignments(), ofStalwart)
+}
+
 // GoesOnSending reports whether a node takes mail from a shared queue even when it is drained. The
 // agent does not stop a Stalwart with the driver external, so it must be able to take that task away.
 func GoesOnSending(n *v1.Node) bool {

@@ -220,6 +220,14 @@ func (n *Nodes) awaitFirstChecks(ctx context.Context, id string) {
 
 // DeactivateNode implements NodeService.
 func (n *Nodes) DeactivateNode(ctx context.Context, r *v1.DeactivateNodeRequest) (*v1.DeactivateNodeResponse, error) {
+	state, err := n.read(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	if health.NeedsAgentForRestart(state.Node(r.GetId())) {
+		why := reasons.New(reasons.AgentRunsStalwart, "node", r.GetId())
+		return nil, rpcerror.FromRefusal(&storev1.Refusal{Code: uint32(codes.FailedPrecondition), Reason: why})
+	}
 	result, err := n.writeNode(ctx, r, &storev1.ActivateNode{
 		Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Observe: true,
 	})

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/client"
 	"roster/fsm"
 	"roster/integration/rig/fixture"
 	"roster/internal/health"
@@ -63,6 +64,33 @@ func TestAnObservingNodeIsHandedOverAndTakenBack(t *testing.T) {
 	if n := l.node("n-1"); n.GetMode() != v1.AgentMode_AGENT_MODE_OBSERVE || deactivated.GetGeneration() != n.GetGeneration() {
 		t.Errorf("deactivated: %v, answered %v", n, deactivated)
 	}
+}
+
+func TestANodeIsNotDeactivatedWhileOnlyItsAgentRestartsStalwart(t *testing.T) {
+	l := serve(t)
+	register := func(id, driver string) {
+		claims := fixture.Claims("imap")
+		claims.Mode = v1.AgentMode_AGENT_MODE_OBSERVE
+		claims.Services[0].Driver, claims.Services[0].Storage = driver, "postgresql"
+		l.log.RegisterAs(id, fixture.Instance(id), claims)
+	}
+	deactivate := func(id string) error {
+		_, err := l.nodes().DeactivateNode(t.Context(), &v1.DeactivateNodeRequest{RequestId: l.RequestID(), Id: id})
+		return err
+	}
+	for _, id := range []string{"serves", "spare"} {
+		register(id, "stalwart")
+		l.log.Obey(id)
+		l.log.Must(fsm.Command(&storev1.ActivateNode{Id: id, AllowStop: true}))
+	}
+	l.log.Apply("name: one\npools: [{name: all, services: [imap], count: 1}]")
+	l.log.Move("serves", v1.Action_ACTION_START, "all", "a test", "imap")
+	if err := deactivate("serves"); client.Reason(err) != reasons.AgentRunsStalwart {
+		t.Errorf("a node that serves: %v", err)
+	}
+	l.must(deactivate("spare"))
+	register("serves", "systemd") // as after `roster agent give-back`
+	l.must(deactivate("serves"))
 }
 
 func TestAnAgentThatIsAheadIsAdopted(t *testing.T) {
