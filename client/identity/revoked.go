@@ -21,8 +21,8 @@ func (i Identity) Party() string {
 	return string(i.Role) + "/" + i.Name
 }
 
-// AllUsers is the party of a revocation that covers the certificates of every user. A restore makes one,
-// since it does not know whose certificates were revoked after its snapshot. It does not cover hosts.
+// AllUsers is the party of a revocation that covers the certificates of every user. A restore or a recovery
+// makes one, since the writes that it has lost may have revoked any of them. It does not cover hosts.
 const AllUsers = "user/*"
 
 // HostPrefix begins the name of a viewer that is the host of a balancer or a verifier.

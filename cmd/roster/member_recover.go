@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -11,15 +12,18 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
+	"roster/fsm"
 	"roster/internal/slice"
+	"roster/proto/hostport"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
 func newMemberRecover(sh *shell) *cobra.Command {
 	var dir string
-	var at raftnode.Addresses
+	var options raftnode.RecoverOptions
 	var write writeFlags
 	cmd := &cobra.Command{
 		Use:   "recover --data FOLDER",
@@ -36,6 +40,8 @@ remaining member. To lose as little as possible, keep the member with the newest
 3. Choose the member with the highest term. If terms are equal, choose the highest index.
 4. On that member's host, run the command again, and answer "yes". Then start the member.
 5. On all other hosts, move the member's data folder away, and run "roster join".
+6. Give each user a new certificate. The recovery revokes the old ones, since the member may
+   have missed a revocation.
 
 Also use these steps if all members have new addresses, because the members then cannot find
 each other. In step 4, give the member's new --address and --raft-address.`,
@@ -45,8 +51,9 @@ each other. In step 4, give the member's new --address and --raft-address.`,
 	}
 	cmd.Flags().StringVar(&dir, "data", "", "data `folder` of the member")
 	must(cmd.MarkFlagDirname("data"))
-	cmd.Flags().StringVar(&at.API, "address", "", "new `host:port` at which agents and clients reach the member (default: as before)")
-	cmd.Flags().StringVar(&at.Raft, "raft-address", "", "new `host:port` at which other members reach the member (default: as before)")
+	cmd.Flags().StringVar(&options.At.API, "address", "", "new `host:port` at which agents and clients reach the member (default: as before)")
+	cmd.Flags().StringVar(&options.At.Raft, "raft-address", "", "new `host:port` at which other members reach the member (default: as before)")
+	cmd.Flags().BoolVar(&options.KeepUsers, "allow-revoked-users", false, "keep the certificates of users valid, also those whose revocation this member has missed")
 	write.addYesTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if dir == "" {
@@ -63,20 +70,38 @@ each other. In step 4, give the member's new --address and --raft-address.`,
 		if err := write.confirm(cmd.Context(), sh, question, "--yes recovers it without asking"); err != nil {
 			return err
 		}
-		recovered, err := recovery.Recover(time.Now(), at)
+		recovered, err := recovery.Recover(time.Now(), options)
 		if err != nil {
 			return err
 		}
 		sh.printLine("\nMember %s is the only one of cluster %s now.\n", recovered.Name, recovered.ClusterName)
+		own := identity.In(dir).Exist() && recovery.State().Authorities() != nil
 		if recovered.Certificates {
-			sh.printOldRights(identity.In(dir).Exist(), "certificates that were created or revoked after this member's last entry")
-			sh.printLine("")
+			sh.printOldRights(own, options.KeepUsers, "this member's last entry")
 		}
 		sh.noteLoopback(recovered.Address, recovered.RaftAddress)
 		sh.printNextSteps(dir, recovered)
+		if own && !options.KeepUsers {
+			if err := sh.replaceAdmin(dir, recovered, recovery.State()); err != nil {
+				return fmt.Errorf("the member is recovered, but has no new admin: %w\n  fix: start it, and create one as docs/operate/security.md says", err)
+			}
+		}
 		return sh.printData(memberFolder(dir, recovered))
 	}
 	return cmd
+}
+
+// replaceAdmin gives the user a new certificate as an admin, since the recovery has revoked all older ones.
+func (sh *shell) replaceAdmin(dir string, recovered raftnode.Identity, state *fsm.State) error {
+	folder, err := filepath.Abs(authority.AdminFolder(dir))
+	if err != nil {
+		return err
+	}
+	if err := authority.WriteAdmin(dir, state); err != nil {
+		return err
+	}
+	sh.becomeAdmin(recovered, identity.In(folder), hostport.IsLoopback(recovered.Address))
+	return nil
 }
 
 // printSurvivor prints the state of a member, and what a recovery would lose.

@@ -109,16 +109,10 @@ func (sh *shell) printRestored(restored *raftnode.Restored, own, newAuthority, k
 		sh.printLine("\nThe certificate authority is new: every agent joins again with a token, and every user needs a new certificate.")
 		return
 	}
-	if keepUsers {
-		sh.printOldRights(own, "certificates that were created or revoked after the snapshot")
-	} else {
-		sh.printLine("  users       their certificates are revoked; %s", newUserCertificates(own))
-		sh.printOldRights(own, "certificates of hosts that were created or revoked after the snapshot")
-	}
-	sh.printLine("")
+	sh.printOldRights(own, keepUsers, "the snapshot")
 }
 
-// newUserCertificates says how users get a certificate after a restore.
+// newUserCertificates says how users get a certificate after a restore or a recovery.
 func newUserCertificates(own bool) string {
 	if own {
 		return "issue new ones with `roster user create`"
@@ -128,14 +122,19 @@ func newUserCertificates(own bool) string {
 
 // printOldRights says which certificates a restore or a recovery ends, and what it cannot
 // know of the time after the last entry that it has.
-func (sh *shell) printOldRights(own bool, unknown string) {
+func (sh *shell) printOldRights(own, keepUsers bool, last string) {
+	unknown := "certificates"
+	if !keepUsers {
+		sh.printLine("  users       their certificates are revoked; %s", newUserCertificates(own))
+		unknown = "certificates of hosts"
+	}
 	if own {
 		sh.printLine("  ended       all join tokens, and the certificates of the forgotten members")
 	} else {
 		sh.printLine("  members     certificates of the forgotten members can join again; for a host that is lost, run `roster certs revoke member/NAME`")
 	}
-	sh.printLine("  not known   %s: all of them are accepted", unknown)
-	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke`")
+	sh.printLine("  not known   %s that were created or revoked after %s: all of them are accepted", unknown, last)
+	sh.printLine("              fix: compare `roster certs revocations` with your records, and repeat `roster certs revoke`\n")
 }
 
 // restoredAuthority returns the authority of a restored cluster: the old one if there is a

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -111,6 +112,37 @@ func TestARecoveryEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	c.admin("node", "list")
 	c.wantNoRights("the lost member", lost)
 	c.wantEnded(token)
+}
+
+func TestARecoveryAdmitsNoUserWhoseRevocationItHasMissed(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	for _, consents := range []bool{false, true} {
+		c := startOwnCluster(t)
+		survivor, third := c.addVoter("m2"), c.addVoter("m3")
+		eve, balancer := c.user("eve", "admin"), c.user(identity.HostPrefix+"lb", "viewer")
+		admin := identity.In(c.adminDir())
+		survivor.stop()
+		c.until("a majority has the revocation", func() bool {
+			// The command fails without the survivor's answer.
+			_, _ = verb(t, "certs", "revoke", "user/eve", "--yes", "--timeout", "2s", "--member", c.first.address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key)
+			return !third.member.State().RevokedAt("user/eve").IsZero()
+		})
+		c.first.stop()
+		third.stop()
+		c.first = survivor
+		c.ok("member", "recover", "--data", survivor.dir, "--yes", fmt.Sprint("--allow-revoked-users=", consents))
+		c.start(survivor)
+		if _, err := c.as(balancer, "node", "list"); err != nil {
+			t.Errorf("a balancer: %v", err)
+		}
+		if _, err := c.as(eve, "token", "list"); (client.Reason(err) == "REVOKED") == consents {
+			t.Errorf("with consent: %v; the revoked admin: %v", consents, err)
+		}
+		if !consents {
+			c.admin("token", "list") // with the certificate that the recovery has written
+		}
+	}
 }
 
 func TestARestoreCountsOnlyMembersWithAVote(t *testing.T) {

@@ -22,7 +22,7 @@ func TestTheQuorumIsLostForGood(t *testing.T) {
 				s.t.Fatal(err)
 			}
 		}
-		cluster.Run(s.t, "member", "recover", "--data", survivor.Data, "--yes").OK(s.t)
+		cluster.Run(s.t, "member", "recover", "--allow-revoked-users", "--data", survivor.Data, "--yes").OK(s.t)
 		survivor.Start()
 		s.Members = []*cluster.Member{survivor}
 		s.leader()

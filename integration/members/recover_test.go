@@ -53,7 +53,7 @@ func TestALostQuorumIsRecoveredOnTheMemberThatIsLeft(t *testing.T) {
 	wantWords(t, result.Stderr, "nothing was changed", "--yes")
 	shown := manual.Read(t, "../..", "docs/troubleshoot/members.md").Examples()
 	shown[0].Check(t, result.Stdout)
-	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes").OK(t)
+	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes", "--allow-revoked-users").OK(t)
 	shown[1].Check(t, result.Stdout)
 	wantWords(t, result.Stdout, "last entry", "committed", "lost", "roster server --data", "move its data folder away", "roster join")
 	result = cluster.Run(t, "member", "recover", "--data", survivor.Data, "--yes")

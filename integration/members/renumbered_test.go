@@ -21,7 +21,7 @@ func TestASiteWithNewAddressesIsRecoveredAndGrowsAgain(t *testing.T) {
 	if err := os.CopyFS(first.Data, os.DirFS(old[0].Data)); err != nil {
 		t.Fatal(err)
 	}
-	cluster.Run(t, "member", "recover", "--data", first.Data, "--yes", "--address", first.Address, "--raft-address", first.RaftAddress).OK(t)
+	cluster.Run(t, "member", "recover", "--allow-revoked-users", "--data", first.Data, "--yes", "--address", first.Address, "--raft-address", first.RaftAddress).OK(t)
 	c.Members = []*cluster.Member{first}
 	first.Start()
 	c.Leader(bound)

@@ -146,13 +146,13 @@ func endOldRights(machine *fsm.Machine, members []*v1.Member, clock, now time.Ti
 
 // endOldUsers revokes the certificates of all users, since the lost writes may have revoked any of them.
 // It is like endOldRights, but fails if the cluster's time is far ahead of the clock.
-func endOldUsers(machine *fsm.Machine, clock, now time.Time) error {
+func endOldUsers(machine *fsm.Machine, clock, now time.Time) (entry []byte, err error) {
 	if now.Sub(clock) > clockBehind {
-		return fmt.Errorf("this host's clock is %s behind the snapshot, so the older certificates of users cannot be revoked; "+
+		return nil, fmt.Errorf("this host's clock is %s behind the cluster's last entry, so the older certificates of users cannot be revoked; "+
 			"fix: set the clock, or add --allow-revoked-users", now.Sub(clock).Round(time.Second))
 	}
 	state := machine.State()
 	revoke := &storev1.Envelope{Command: fsm.Command(&storev1.RevokeCertificates{Party: identity.AllUsers})}
-	_, err := applyOffline(machine, state.Index()+1, state.Cluster().GetId(), now, []*storev1.Envelope{revoke})
-	return wrap("revoke the certificates of users", err)
+	entry, err = applyOffline(machine, state.Index()+1, state.Cluster().GetId(), now, []*storev1.Envelope{revoke})
+	return entry, wrap("revoke the certificates of users", err)
 }

@@ -50,7 +50,7 @@ func (m *testMember) recoverWithoutCheck() {
 	m.t.Helper()
 	r, err := openRecovery(m.dir, func(*v1.Cluster, []*v1.Member, int, string) error { return nil })
 	must(m.t, err)
-	m.identity, err = r.Recover(time.Now(), Addresses{})
+	m.identity, err = r.Recover(time.Now(), RecoverOptions{})
 	must(m.t, errors.Join(err, r.Close()))
 }
 

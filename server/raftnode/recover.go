@@ -143,16 +143,26 @@ func others(me string, records []*v1.Member, group []raft.Server) []*v1.Member {
 // Survivor describes the member before its recovery.
 func (r *Recovery) Survivor() Survivor { return r.survivor }
 
+// State returns the cluster's state. After Recover, it has the changes of the recovery.
+func (r *Recovery) State() *fsm.State { return r.machine.State() }
+
+// RecoverOptions has the operator's choices for a recovery.
+type RecoverOptions struct {
+	At Addresses
+	// KeepUsers keeps the certificates of users valid, although the lost writes may have revoked some.
+	KeepUsers bool
+}
+
 // Recover makes the member the only one of its group, in a new epoch. It also changes
 // the addresses if new ones are given. Every entry that the member has counts as
 // committed, even if a majority never had it. After an interrupted recovery the member
-// does not start until Recover has succeeded. Recover ends all join tokens. If the cluster
-// has its own authority, it also revokes the certificates of the other members.
-func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) {
+// does not start until Recover has succeeded. Recover ends all join tokens, and the certificates
+// of users. If the cluster has its own authority, it also revokes those of the other members.
+func (r *Recovery) Recover(now time.Time, o RecoverOptions) (_ Identity, err error) {
 	defer func() { err = wrap("recover", unrecoverable(err)) }()
 	identity, before := r.survivor.Identity, r.survivor
 	identity.Epoch, identity.Replaces, identity.Refused = epochAfter(before.Before, now), "", 0
-	identity = identity.At(at)
+	identity = identity.At(o.At)
 	if err := identity.Validate(); err != nil {
 		return Identity{}, err
 	}
@@ -171,6 +181,13 @@ func (r *Recovery) Recover(now time.Time, at Addresses) (_ Identity, err error) 
 	more, err := endOldRights(r.machine, revoked, clock, now)
 	if err != nil {
 		return Identity{}, err
+	}
+	if identity.Certificates && !o.KeepUsers {
+		revocation, err := endOldUsers(r.machine, clock, now)
+		if err != nil {
+			return Identity{}, err
+		}
+		more = append(more, revocation)
 	}
 	if err := atomicfile.Write(r.path(recoveringName), fmt.Appendf(nil, "%d\n", identity.Epoch), 0o600); err != nil {
 		return Identity{}, fmt.Errorf("note that a recovery begins: %w", err)

@@ -19,7 +19,7 @@ func (m *testMember) recovered() Survivor {
 	r, err := OpenRecovery(m.dir)
 	must(m.t, err)
 	survivor := r.Survivor()
-	identity, err := r.Recover(time.Now(), Addresses{})
+	identity, err := r.Recover(time.Now(), RecoverOptions{})
 	must(m.t, err)
 	must(m.t, r.Close())
 	m.identity = identity

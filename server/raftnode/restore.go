@@ -130,7 +130,7 @@ func (r *Restoration) Write(c Certificates) error {
 		return fmt.Errorf("restore %s: %w", r.from, err)
 	}
 	if c.RevokeUsers {
-		if err := endOldUsers(machine, o.Now, now); err != nil {
+		if _, err := endOldUsers(machine, o.Now, now); err != nil {
 			return fmt.Errorf("restore %s: %w", r.from, err)
 		}
 	}

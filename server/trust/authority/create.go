@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/client/identity"
+	"roster/fsm"
 	storev1 "roster/proto/roster/store/v1"
 )
 
@@ -67,11 +68,23 @@ func (f *First) Write(dir, member string, revokedAt func(party string) time.Time
 	if revokedAt == nil {
 		revokedAt = func(string) time.Time { return time.Time{} }
 	}
-	own, admin := identity.Identity{Cluster: f.cluster, Role: identity.Member, Name: member}, identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}
-	return errors.Join(
-		f.writeCertificate(dir, own, hosts, own.RevokedAt(revokedAt)),
-		f.writeCertificate(AdminFolder(dir), admin, nil, admin.RevokedAt(revokedAt)),
-	)
+	own := identity.Identity{Cluster: f.cluster, Role: identity.Member, Name: member}
+	return errors.Join(f.writeCertificate(dir, own, hosts, own.RevokedAt(revokedAt)), f.writeAdmin(dir, revokedAt))
+}
+
+// WriteAdmin writes a new certificate for the first admin to the data folder of a member that has the state.
+func WriteAdmin(dir string, state *fsm.State) error {
+	unsealKey, err := readUnsealKey(dir)
+	if err != nil {
+		return err
+	}
+	f := &First{cluster: state.Cluster().GetName(), authorities: state.Authorities(), unsealKey: unsealKey}
+	return f.writeAdmin(dir, state.RevokedAt)
+}
+
+func (f *First) writeAdmin(dir string, revokedAt func(party string) time.Time) error {
+	admin := identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}
+	return f.writeCertificate(AdminFolder(dir), admin, nil, admin.RevokedAt(revokedAt))
 }
 
 func (f *First) writeCertificate(dir string, who identity.Identity, hosts []string, revoked time.Time) error {
