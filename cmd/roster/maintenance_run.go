@@ -47,7 +47,8 @@ its plan, and asks you to confirm it. Then it does these steps for each node:
 
 1. It drains the node, if "roster node ok-to-stop --drain" says yes.
 2. It runs COMMAND on this machine, without a shell. It replaces {node} with the node's id.
-3. It waits until the node is back. With --reboot, the host must have booted again.
+3. It waits until the node is back. With --reboot, the host must have booted again, and
+   cannot be this machine.
 4. It undrains the node, and waits until the node has been ready for the time of --bake.
 
 Without COMMAND, the agent restarts the node's mail daemons instead, so that they use a new
@@ -108,10 +109,15 @@ docs/operate/maintenance.md.`,
 			settings.DrainTimeout = durationpb.New(deadline)
 		}
 		api := v1.NewMaintenanceServiceClient(link)
-		if write.requestID == "" { // a repeated request would find its own maintenance in the way
-			plan, err := sh.planMaintenance(ctx, api, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
-			if err != nil {
+		plan, unplanned := sh.planMaintenance(ctx, api, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
+		if reboot && unplanned == nil {
+			if err := sh.refuseOwnReboot(ctx, link, plan.GetNodes()); err != nil {
 				return err
+			}
+		}
+		if write.requestID == "" { // a repeated request would find its own maintenance in the way
+			if unplanned != nil {
+				return unplanned
 			}
 			if err := sh.confirmMaintenance(ctx, link, &write, plan, command); err != nil {
 				return err
@@ -231,6 +237,11 @@ has ended, and then add --take-over.`,
 			return exit.Usagef("this maintenance runs a command, which the cluster does not store; fix: give it again after --")
 		case work == maintenance.Restart && len(command) > 0, reboot && work != maintenance.Reboot:
 			return exit.Usagef("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
+		}
+		if m.GetSettings().GetWork() == maintenance.Reboot {
+			if err := sh.refuseOwnReboot(ctx, link, maintenance.In(m, maintenance.Pending, maintenance.Draining, maintenance.Working)); err != nil {
+				return err
+			}
 		}
 		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId(), TakeOver: takeOver})
 		if err != nil {

@@ -219,7 +219,9 @@ func TestWriteTheFrozenHost(t *testing.T) {
 	untilCommand(t, h, "test -e "+agentDir+"/dovecot-users.conf")
 	run("topology apply --yes -f /first.yaml")
 	untilStatus(t, h, "every service is ready", func(s *cluster.Status) bool { return servesAll(s) && s.Ready()["managesieve"] == 1 })
-	run("maintenance run --yes --bake 1s --reason 'a new config' --allow-stop --queue keep --reboot --no-reboot-code 99 -- sh -c 'exit 99'")
+	// The command refuses to reboot its own host, so it gets another boot id.
+	h.Run("unshare", "--mount", "sh", "-ec", "mount --bind /dev/null /proc/sys/kernel/random/boot_id; "+
+		"roster maintenance run --yes --bake 1s --reason 'a new config' --allow-stop --queue keep --reboot --no-reboot-code 99 -- sh -c 'exit 99'")
 	h.Run("sh", "-c", "systemd-run --unit render roster endpoint render --format haproxy --out /haproxy.cfg --watch --name lb-1 --check false")
 	untilCommand(t, h, "roster status | grep lb-1")
 	systemctl(h, "stop", "render")
