@@ -64,7 +64,7 @@ func (c *checker) named(at strictyaml.Path, rule func(string) (message, fix stri
 func (c *checker) members() {
 	root := strictyaml.Path{"members"}
 	// A host without a certificate has not joined yet. Joining also stores the members.
-	const join = "run `roster agent join TOKEN` first, with a token from `roster token create agent`"
+	const join = "run `roster agent join -` first, with a token from `roster token create agent`"
 	if len(c.Members) == 0 {
 		fix := "list some members' API addresses, as `members: [10.0.0.1:7401]`"
 		if c.TLS.IsZero() {

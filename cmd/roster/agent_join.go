@@ -27,9 +27,9 @@ func newAgentJoin(sh *shell) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join TOKEN",
 		Short: "Join this mail host to a cluster",
-		Long: `Join this mail host to a cluster. First create TOKEN with "roster token create agent". To hide
-the token from other users of the host, give "-" as TOKEN. The command then reads the token from
-standard input.
+		Long: `Join this mail host to a cluster. First create TOKEN with "roster token create agent".
+
+` + tokenHelp + `
 
 The command does these steps:
 
@@ -54,7 +54,7 @@ administrator's password, which you can type, or give with --password-file or
 
 If the agent's certificate has expired, run this command again with a new token. The node's
 services continue to run.`,
-		Example: "  roster agent join roster-agent-… --config /etc/roster/agent.yaml",
+		Example: "  roster agent join - --config /etc/roster/agent.yaml",
 		Args:    arguments(1, 1),
 	}
 	addAgentConfigFlag(cmd, &j.path)
@@ -62,7 +62,7 @@ services continue to run.`,
 	j.start.addTo(cmd)
 	j.takeover.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		token, err := sh.parseToken(args[0], identity.Agent)
+		token, err := sh.parseToken(cmd.Context(), args[0], identity.Agent)
 		if err != nil {
 			return err
 		}

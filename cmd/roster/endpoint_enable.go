@@ -24,8 +24,9 @@ func newEndpointEnable(sh *shell) *cobra.Command {
 		Use:   "enable haproxy|nginx TOKEN [-- FLAGS]",
 		Short: "Keep the config of this host's balancer current, now and after each boot",
 		Long: `Let Roster keep the config of a balancer current. Run this command on the balancer's host.
-First create TOKEN with "roster token create viewer". If TOKEN is "-", the command reads it
-from standard input.
+First create TOKEN with "roster token create viewer".
+
+` + tokenHelp + `
 
 The command does these steps:
 
@@ -34,14 +35,14 @@ The command does these steps:
 3. It starts the systemd unit roster-render, which updates the config from now on.
 
 FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.`,
-		Example: "  roster endpoint enable haproxy roster-viewer-… -- --https-cert /etc/haproxy/site.pem",
+		Example: "  roster endpoint enable haproxy - -- --https-cert /etc/haproxy/site.pem",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, flags, err := enableFlags(sh, args[0], args[2:])
 			if err != nil {
 				return err
 			}
-			token, err := sh.parseToken(args[1], identity.Viewer)
+			token, err := sh.parseToken(cmd.Context(), args[1], identity.Viewer)
 			if err != nil {
 				return err
 			}

@@ -57,8 +57,8 @@ func printJoinSteps(ctx context.Context, sh *shell, link *connect.Link, first *f
 	}
 	first.MemberToken, first.AgentToken = &members.Token, &agents.Token
 	host := shortHostName()
-	first.JoinCommand = new(joinCommand(members.GetToken(), addressLike(first.GetAddress(), host), addressLike(first.GetRaftAddress(), host)))
-	first.AgentJoinCommand = new(tokenCommand(identity.Agent, agents.GetToken()))
+	first.JoinCommand = new(withToken(members.GetToken(), joinCommand(addressLike(first.GetAddress(), host), addressLike(first.GetRaftAddress(), host))))
+	first.AgentJoinCommand = new(withToken(agents.GetToken(), tokenCommand(identity.Agent)))
 	sh.printProse("\nThe two tokens are secret, and work until %s. The first gives full control of the cluster: "+
 		"`roster token revoke %s` ends it earlier.", word.Time(members.GetExpireTime()), members.GetId())
 	if sh.format == view.AsTable { // otherwise they would go to stderr, which scripts log

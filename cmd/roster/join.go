@@ -33,14 +33,15 @@ The new member first copies the cluster's data. Then it gets a vote, which means
 for the quorum. With --start, the command waits for the vote, for at most 2 minutes or
 --timeout. If the command is interrupted, run it again with the same data folder.
 
-To hide the token from other users of the host, give "-" as TOKEN. The command then reads the
-token from standard input. If the cluster uses an external certificate authority, give
---member, --ca, --cert and --key instead of a token.
+` + tokenHelp + `
+
+If the cluster uses an external certificate authority, give --member, --ca, --cert and --key
+instead of a token.
 
 With --replace, the new member replaces an old one, which may be down. Give the new member
 another name and other addresses. Roster removes the old member when the new one has a vote,
 but only if the members then still have a quorum.`,
-		Example: `  roster join roster-member-… --data /var/lib/roster/member --name m2 \
+		Example: `  roster join - --data /var/lib/roster/member --name m2 \
     --address m2.example.net:7401 --raft-address m2.example.net:7400
   roster join --member m1.example.net:7401 --data /var/lib/roster/member --name m2 \
     --address m2.example.net:7401 --raft-address m2.example.net:7400 \

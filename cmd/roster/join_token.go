@@ -15,6 +15,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/terminal"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
@@ -25,7 +26,7 @@ import (
 // an earlier attempt has used the token, unless the cluster no longer accepts that
 // certificate. The use of a token cannot be undone, so all checks come first.
 func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text string) error {
-	token, err := sh.parseToken(text, identity.Member)
+	token, err := sh.parseToken(ctx, text, identity.Member)
 	if err != nil {
 		return err
 	}
@@ -96,21 +97,36 @@ const acceptedWithin = 3 * time.Second
 // longestToken is the size limit of a token on the standard input, in bytes.
 const longestToken = 64 << 10
 
-// parseToken reads a join token. "-" means that it is on the standard input: all users of a
-// host can read the arguments of a program.
-func (sh *shell) parseToken(argument string, role identity.Role) (identity.Token, error) {
+// tokenVariable has the join token, for scripts and for commands that are pasted.
+const tokenVariable = "ROSTER_TOKEN"
+
+// tokenHelp is a paragraph for each command that takes a token.
+const tokenHelp = `Give "-" as TOKEN, because all users of a host can read the arguments of a command. The command
+then takes the token from ` + tokenVariable + ` or from standard input, or asks for it.`
+
+// parseToken reads a join token. See tokenHelp for the argument "-".
+func (sh *shell) parseToken(ctx context.Context, argument string, role identity.Role) (_ identity.Token, err error) {
 	if argument == "-" {
-		input := bufio.NewReader(io.LimitReader(sh.in, longestToken+1))
-		text, err := input.ReadString('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
-			return identity.Token{}, fmt.Errorf("read the token: %w", err)
+		if argument, err = sh.readToken(ctx, role); err != nil {
+			return identity.Token{}, err
 		}
-		if len(text) > longestToken {
-			return identity.Token{}, fmt.Errorf("%w: the first line of the input is longer than 64 KiB\n  fix: give only the output of `roster token create %s`", identity.ErrToken, role)
-		}
-		argument = text
 	}
 	return identity.ParseToken(argument, role)
+}
+
+func (sh *shell) readToken(ctx context.Context, role identity.Role) (string, error) {
+	text, err := terminal.AskSecret(ctx, sh.in, sh.err, "Paste the token: ", tokenVariable)
+	if !errors.Is(err, terminal.ErrNoTerminal) {
+		return text, errors.Join(err, os.Unsetenv(tokenVariable)) // a join may start other programs
+	}
+	text, err = bufio.NewReader(io.LimitReader(sh.in, longestToken+1)).ReadString('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", fmt.Errorf("read the token: %w", err)
+	}
+	if len(text) > longestToken {
+		return "", fmt.Errorf("%w: the first line of the input is longer than 64 KiB\n  fix: give only the output of `roster token create %s`", identity.ErrToken, role)
+	}
+	return text, nil
 }
 
 // joinConfig returns the connection for the use of a token. If the data folder belongs to

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/view"
 	"roster/integration/rig/loopback"
+	"roster/integration/rig/testpty"
 	v1 "roster/proto/roster/v1"
 	"roster/server"
 	"roster/server/trust/authority"
@@ -79,4 +81,26 @@ func startMember(t *testing.T) (string, identity.Files, func()) {
 	stop := func() { cancel(); <-done }
 	t.Cleanup(stop)
 	return address, identity.In(authority.AdminFolder(dir)), stop
+}
+
+func TestATokenNeedNotBeAnArgument(t *testing.T) {
+	text := identity.Token{Role: identity.Agent, Cluster: "c", Members: []string{"m1:7401"}, Fingerprints: [][]byte{make([]byte, 32)}, Secret: make([]byte, 32)}.String()
+	for name, c := range map[string]struct {
+		variable string
+		in       io.Reader
+	}{
+		"a variable": {text, strings.NewReader("")},
+		"a pipe":     {"", strings.NewReader(text + "\n")},
+		"a terminal": {"", testpty.With(t, text+"\n")},
+	} {
+		t.Setenv(tokenVariable, c.variable)
+		sh := newShell()
+		sh.in, sh.err = c.in, io.Discard
+		if token, err := sh.parseToken(t.Context(), "-", identity.Agent); err != nil || token.String() != text {
+			t.Errorf("%s: %v", name, err)
+		}
+		if os.Getenv(tokenVariable) != "" {
+			t.Errorf("%s: the programs that a join starts would get the token", name)
+		}
+	}
 }

@@ -126,15 +126,15 @@ func (sh *shell) printNextSteps(dir string, made raftnode.Identity) {
 	start, join := serverFlags(sh.connect.Files, made.Name), "--member "+made.Address
 	switch {
 	case identity.In(dir).Exist():
-		start, join = "", "TOKEN" // the cluster has its own authority
+		start, join = "", "-" // the cluster has its own authority
 	case start == "" && made.Certificates:
 		start = fmt.Sprintf(" --ca ca.pem --cert member-%s.pem --key member-%[1]s-key.pem", made.Name)
 	}
 	sh.printLine("Start it:       %s", startCommand(dir, start))
 	sh.printLine("Every other:    stop it and move its data folder away, before it is started again; then")
 	sh.printLine("                roster join %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT", join)
-	if join == "TOKEN" {
-		sh.printLine("                To get a token, run `roster token create member`.")
+	if join == "-" {
+		sh.printLine("                It asks for a token from `roster token create member`.")
 	}
 	sh.printLine("Agents connect by themselves if they know this member's address, %s.", made.Address)
 }

@@ -11,7 +11,6 @@ import (
 	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
-	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
 	"roster/proto/english"
@@ -61,12 +60,8 @@ only its hash. Give the token to one of these commands on the new host:
 		if err := sh.printResult(created, "%s", created.GetToken()); err != nil {
 			return err
 		}
-		shown := "TOKEN" // scripts log this stream, or search both for the token
-		if terminal.Is(sh.out) && terminal.Is(sh.err) {
-			shown = created.GetToken()
-		}
-		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run:\n  %s\n",
-			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()), tokenCommand(role, shown))
+		fmt.Fprintf(sh.err, "It can be used %s until %s. On the new host, run this, and paste the token:\n  %s\n",
+			english.Count(created.GetUses(), "time"), word.Time(created.GetExpireTime()), tokenCommand(role))
 		return nil
 	})
 }
@@ -98,19 +93,22 @@ func createToken(ctx context.Context, sh *shell, link *connect.Link, role identi
 }
 
 // tokenCommand returns the command that uses a token on a host with Roster's package.
-func tokenCommand(role identity.Role, token string) string {
+func tokenCommand(role identity.Role) string {
 	switch role {
 	case identity.Agent:
-		return "roster agent join " + token + " --start"
+		return "roster agent join - --start"
 	case identity.Member:
-		return joinCommand(token, "$(hostname -f):7401", "$(hostname -f):7400")
+		return joinCommand("$(hostname -f):7401", "$(hostname -f):7400")
 	}
-	return "roster endpoint enable haproxy " + token
+	return "roster endpoint enable haproxy -"
 }
 
-func joinCommand(token, address, raftAddress string) string {
-	return fmt.Sprintf(`roster join %s --name "$(hostname -s)" --address "%s" --raft-address "%s" --start`, token, address, raftAddress)
+func joinCommand(address, raftAddress string) string {
+	return fmt.Sprintf(`roster join - --name "$(hostname -s)" --address "%s" --raft-address "%s" --start`, address, raftAddress)
 }
+
+// withToken returns a line for a shell that gives a command its token. Other users cannot read a variable.
+func withToken(token, command string) string { return tokenVariable + "=" + token + " " + command }
 
 func newTokenList(sh *shell) *cobra.Command {
 	request := &v1.ListTokensRequest{}

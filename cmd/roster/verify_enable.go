@@ -21,7 +21,9 @@ func newVerifyEnable(sh *shell) *cobra.Command {
 		Use:   "enable [TOKEN] -- FLAGS",
 		Short: "Test mail from this host, now and after each boot",
 		Long: `Run "roster verify --watch" on this host, now and after each boot. First create TOKEN with
-"roster token create viewer". If TOKEN is "-", the command reads it from standard input.
+"roster token create viewer".
+
+` + tokenHelp + `
 
 The command does these steps:
 
@@ -32,12 +34,12 @@ The command does these steps:
 FLAGS are flags of "roster verify". The default of --name is the host's name. The command saves
 the flags in ` + verifyUnit.envFile() + `. To change them later, run the command again without a
 token.`,
-		Example: "  roster verify enable roster-viewer-… -- --user probe@example.org --password-file probe.password",
+		Example: "  roster verify enable - -- --user probe@example.org --password-file probe.password",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			tokens := cmd.ArgsLenAtDash()
 			if tokens != 0 && tokens != 1 {
-				return exit.Usagef("the flags of `roster verify` follow after --\n  fix: roster verify enable TOKEN -- --user ADDRESS --password-file FILE")
+				return exit.Usagef("the flags of `roster verify` follow after --\n  fix: roster verify enable - -- --user ADDRESS --password-file FILE")
 			}
 			flags, err := readVerifierFlags(sh, args[tokens:])
 			if err != nil {
@@ -106,11 +108,11 @@ func lastingPath(path string) (string, error) {
 func joinVerifier(ctx context.Context, sh *shell, tokens []string, name string) error {
 	if len(tokens) == 0 {
 		if _, err := identity.In(verifyUnit.userFolder()).Leaf(); err != nil {
-			return fmt.Errorf("the unit has no certificate: %w\n  fix: run `roster token create viewer`, and give the token before --", err)
+			return fmt.Errorf("the unit has no certificate: %w\n  fix: run `roster token create viewer`, and give - before --, so that the command asks for the token", err)
 		}
 		return nil
 	}
-	token, err := sh.parseToken(tokens[0], identity.Viewer)
+	token, err := sh.parseToken(ctx, tokens[0], identity.Viewer)
 	if err != nil {
 		return err
 	}

@@ -65,11 +65,11 @@ func pasteAgents(s *site) {
 	s.sh("mail-2", join, "")
 }
 
-// lastPrinted returns the last line for pasting that begins with these words.
+// lastPrinted returns the last line for pasting that has these words.
 func (s *site) lastPrinted(words string) string {
 	s.t.Helper()
 	for _, line := range slices.Backward(s.printed) {
-		if strings.HasPrefix(line, words) {
+		if strings.Contains(line, words) {
 			return line
 		}
 	}

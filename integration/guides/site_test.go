@@ -89,7 +89,7 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 
 var (
 	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer)-[\w-]{40,}`)
-	printedCommand = regexp.MustCompile(`(?m)^  (roster .*)`)
+	printedCommand = regexp.MustCompile(`(?m)^  ((?:ROSTER_TOKEN=\S+ )?roster .*)`)
 	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back)`)
 	onlyReads      = regexp.MustCompile(`^roster (status|agent check)\n$`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
@@ -157,14 +157,14 @@ func ownNames(example, host string) *strings.Replacer {
 // typed fills in the placeholders of a block, and answers the questions of its commands.
 func (s *site) typed(host, text string) string {
 	// A host of the test has another address before the one of the pages.
-	text = strings.ReplaceAll(text, "agent join TOKEN", "agent join TOKEN --storage local --host "+address(host))
+	text = strings.ReplaceAll(text, "agent join - ", "agent join - --storage local --host "+address(host)+" ")
 	text = asks.ReplaceAllString(text, "$0 --yes")
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
-	return strings.NewReplacer(slices.Concat(s.changes, []string{
-		"agent join TOKEN", "agent join " + s.tokens["agent"], "roster join TOKEN", "roster join " + s.tokens["member"], "TOKEN", s.tokens["viewer"],
+	text = strings.NewReplacer(slices.Concat(s.changes, []string{
 		"--bake 5m", "--bake 1s", "-u boss@example.org ", "-u boss@example.org:" + password + " ", "-u admin ", "-u admin:" + password + " ",
 		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "REDIS-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
+	return manual.WithTokens(text, s.tokens)
 }
 
 // sh runs commands as root in root's home folder. They must succeed. It returns their output.
@@ -180,7 +180,7 @@ func (s *site) sh(host, commands, input string) string {
 	for _, match := range printedCommand.FindAllStringSubmatch(out, -1) {
 		s.printed = append(s.printed, match[1])
 	}
-	if strings.HasPrefix(commands, "roster ") && !strings.Contains(commands, "apt install") {
+	if (strings.HasPrefix(commands, "roster ") || strings.HasPrefix(commands, "ROSTER_TOKEN=")) && !strings.Contains(commands, "apt install") {
 		s.t.Logf("%s# %s%s", host, commands, out)
 	}
 	return out

@@ -38,7 +38,7 @@ func takeover() guide {
 			s.refusedJoinsChangeNothing()
 			// The next step must correct the store of this node, and add its balancer.
 			s.sh("mail-2", "umask 077; echo "+password+" >secret", "")
-			s.sh("mail-2", s.typed("mail-2", "roster agent join TOKEN --start --storage typo --admin boss@example.org --password-file secret\n"), "")
+			s.sh("mail-2", s.typed("mail-2", "roster agent join - --start --storage typo --admin boss@example.org --password-file secret\n"), "")
 		}},
 		{page: running, section: "1.", then: func(s *site) {
 			s.repeatJoin("mail-2")

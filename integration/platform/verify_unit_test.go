@@ -71,8 +71,11 @@ func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	}
 	office := p.bootOffice()
 	enable := func(token string) string {
-		command := strings.NewReplacer("TOKEN", token, "probe@example.org", probe).Replace(verifyRecipe(t, "verify enable"))
-		return command + " --name office --tls-ca root.pem"
+		command := strings.ReplaceAll(verifyRecipe(t, "verify enable"), "probe@example.org", probe)
+		if token == "" {
+			command = strings.Replace(command, "enable - ", "enable ", 1)
+		}
+		return manual.WithTokens(command, map[string]string{"viewer": token}) + " --name office --tls-ca root.pem"
 	}
 	const withPassword = `cd /etc/roster; umask 077; echo "$0" >probe.password; chown nobody probe.password; `
 

@@ -66,7 +66,7 @@ func (s *fixture) bootBalancer(root string) balancerHost {
 // enable runs commands that end with `roster endpoint enable`, and returns their output.
 func (lb balancerHost) enable(commands, name string) string {
 	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
-	return lb.Run("sh", "-ec", strings.Replace(commands, "TOKEN", token, 1)+" --name "+name+" "+haproxy.NoHeader+" "+plainToNodes)
+	return lb.Run("sh", "-ec", manual.WithTokens(commands, map[string]string{"viewer": token})+" --name "+name+" "+haproxy.NoHeader+" "+plainToNodes)
 }
 
 // Debian 13 has HAProxy 3.0. One host gets Roster's whole file, and the other keeps its own.
@@ -116,7 +116,7 @@ func TestTwoBalancersShareAnAddressOnDebian13(t *testing.T) {
 	serves("without the second host, the first serves", floating)
 
 	whole.Run("systemctl", "stop", "roster-render", "haproxy")
-	whole.enable("roster endpoint enable nginx TOKEN --"+cert, "nginx")
+	whole.enable("roster endpoint enable nginx - --"+cert, "nginx")
 	serves("nginx serves", whole.on.Address)
 }
 

@@ -203,10 +203,10 @@ func (r *reader) followTo(text string) {
 
 func (r *reader) follow(h *host, b manual.GuideBlock) {
 	r.t.Helper()
-	text := strings.NewReplacer("TOKEN", r.token, "--host 10.0.0.11", "--host "+h.address,
+	text := strings.NewReplacer("--host 10.0.0.11", "--host "+h.address,
 		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",
 		"\nroster agent check", "\ntimeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
-		"topology apply", "topology apply --yes").Replace(b.Text)
+		"topology apply", "topology apply --yes").Replace(manual.WithTokens(b.Text, map[string]string{"agent": r.token}))
 	switch {
 	case b.Add:
 		h.addTo(b.File, text)
