@@ -30,6 +30,8 @@ func (a *Agent) workerHost() *worker.Host {
 // openDaemon gives a daemon its folder, driver, watchers, meter and worker. It starts nothing.
 func (a *Agent) openDaemon(d *filev1.DaemonConfig, table *gate.Table, host *worker.Host) (*worker.Worker, error) {
 	spec := a.specOf(d, filepath.Join(a.cfg.Dir, "daemons"), a.instance)
+	_, noFolder := os.Stat(spec.Dir)
+	spec.Known = noFolder == nil && config.RanBefore(a.cfg)
 	if err := os.MkdirAll(spec.Dir, 0o755); err != nil {
 		return nil, err
 	}

@@ -204,6 +204,8 @@ type Spec struct {
 	Dir string
 	// Owner is the random id of the agent's data folder.
 	Owner string
+	// Known is true if an earlier agent of the node had this daemon, even if it never ran.
+	Known bool `json:"-"`
 	// Services are the services that the daemon can serve, with their
 	// endpoints.
 	Services []*v1.ServiceClaim

@@ -26,6 +26,18 @@ func TestWithoutTheKeyNoRecoveryAdministratorIsTurnedOn(t *testing.T) {
 	}
 }
 
+func TestASpareOfAnOlderAgentStartsWithoutAnAccount(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	n, _ := imapNode(t, func(settings) {})
+	n.config.AllowRecoveryAdmin, n.spec.Known = false, true
+	d := n.driver()
+	n.set(d, imapOpen)
+	if n.works(d); !warns(n.observe(d), control.WarnRecoveryAdmin) {
+		t.Errorf("nothing warns: %+v", n.observe(d))
+	}
+}
+
 func TestANodeOfAnOlderAgentStartsWithItsRecoveryAdministratorUntilItHasAnAccount(t *testing.T) {
 	require.Real(t)
 	t.Parallel()

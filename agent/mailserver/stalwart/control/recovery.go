@@ -35,12 +35,12 @@ type loginRecord struct {
 
 func (ctl *Control) loginFile() string { return filepath.Join(ctl.Spec.Dir, LoginFile) }
 
-// ReadLoginRecord finds out whether an older agent has used the daemon's folder. Call it before anything
-// else writes there.
+// ReadLoginRecord finds out whether an older agent has had this daemon, also as a spare that left no
+// record. Call it before anything else writes to the daemon's folder.
 func (ctl *Control) ReadLoginRecord() {
 	var record *loginRecord
 	if err := jsonfile.Read(ctl.loginFile(), &record); err == nil && record == nil {
-		record = &loginRecord{InheritsRecovery: ctl.hasOlderRecords()}
+		record = &loginRecord{InheritsRecovery: ctl.Spec.Known || ctl.hasOlderRecords()}
 		_ = jsonfile.Write(ctl.loginFile(), record) // the driver reports a folder that cannot be written
 	}
 	ctl.inheritsRecovery.Store(record != nil && record.InheritsRecovery)

@@ -19,8 +19,8 @@ const WarnRecoveryAdmin = health.RecoveryAdmin
 // errRecoveryAdmin is the warning for a process that has Roster's login as its recovery administrator,
 // although the operator has not allowed that.
 var errRecoveryAdmin = diagnosis.Errorf("Roster's login is Stalwart's recovery administrator, which can open mailboxes from the network; " +
-	"fix: run `roster node drain NODE --wait` and `roster node undrain NODE`, so that the next start creates an account. " +
-	"If Stalwart takes its accounts from LDAP, first name an administrator in `stalwart.admin`, or set `stalwart.allow_recovery_admin: true`")
+	"fix: give yourself an account with the role Admin in Stalwart. Then run `roster node drain NODE --wait` and `roster node undrain NODE`. " +
+	"With LDAP, first name an administrator in `stalwart.admin`, or set `stalwart.allow_recovery_admin: true`")
 
 // AddRisks adds the warnings of a process, and its shards of push.
 func (ctl *Control) AddRisks(ctx context.Context, p local.Process, o *daemon.Observation) {
