@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -69,6 +70,35 @@ func TestAQueueMovesToAnSMTPPortOnlyWithBothFlags(t *testing.T) {
 		}
 	}
 	s.CLI(append(move, "--allow-other-tls", "--allow-other-transport")...).OK(t)
+	s.targetDelivers(recipients)
+}
+
+func TestNoMessageMovesToAPostfixThatHasNotLoadedItsConfig(t *testing.T) {
+	require.Long(t)
+	require.Daemons(t)
+	t.Parallel()
+	network, inside := netns.Enter(t)
+	if !inside {
+		return
+	}
+	s := newSendersWith(t, network, 2, 25, func(_ string, _ *daemons.Instance, d *filev1.DaemonConfig) { d.Preset = "postfix" })
+	recipients := s.drainWithQueue(2)
+	awaitChange := func(changed bool) {
+		cluster.Until(t, bound, "the agent has looked at the config", func() error {
+			if out := s.CLI("node", "get", "out-2", "-o", "json").Stdout; strings.Contains(out, `main.cf"`) != changed {
+				return errors.New(out)
+			}
+			return nil
+		})
+	}
+	s.tool("out-2", "postconf", "smtp_helo_timeout=299s")
+	awaitChange(true)
+	if r := s.CLI("queue", "move", "out-1", "--to", "out-2"); r.Code != 1 || !strings.Contains(r.Stderr, "reload") || s.tool("out-2", "postqueue", "-j") != "" {
+		t.Fatalf("the move must fail, and name the fix: %s", r)
+	}
+	s.tool("out-2", "postfix", "reload")
+	awaitChange(false)
+	s.CLI("queue", "move", "out-1", "--to", "out-2").OK(t)
 	s.targetDelivers(recipients)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"roster/internal/diagnosis"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,7 +23,7 @@ func (k *Keeper) keepEntry(ctx context.Context) {
 	entry := k.c.Mover
 	defer func() { _, _ = entry.Admit(ctx, nil) }() // closing never fails
 	for was := (*v1.QueueHandover)(nil); ; {
-		sources, refusal := admitted(k.stateNow(), k.heardNow(), time.Now())
+		sources, refusal := admitted(k.stateNow(), k.heardNow(), k.c.ChangedConfig, time.Now())
 		is, err := entry.Admit(ctx, sources)
 		if err := errors.Join(refusal, err); err != nil {
 			is.Error = err.Error()
@@ -40,12 +41,16 @@ func (k *Keeper) keepEntry(ctx context.Context) {
 }
 
 // admitted returns the nodes whose messages the daemon takes now, or why it refuses those that ask.
-func admitted(s State, h heard, now time.Time) ([]*v1.QueueSource, error) {
+func admitted(s State, h heard, changedConfig func() string, now time.Time) ([]*v1.QueueSource, error) {
 	switch {
 	case len(h.sources) == 0 || now.Sub(h.time) > entryLease:
 		return nil, nil
 	case !s.Running || !s.Open || s.Drains:
 		return nil, errors.New("its daemon is stopped, or drains")
+	}
+	// A move compares the config files, so these must be what the daemon uses.
+	if file := changedConfig(); file != "" {
+		return nil, diagnosis.Errorf("its daemon has not loaded %s; fix: reload that daemon, and repeat the move", file)
 	}
 	return h.sources, nil
 }

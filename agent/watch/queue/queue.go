@@ -46,6 +46,8 @@ type Config struct {
 	Flush, List, Move []string
 	// MayFlush returns why Flush must not run now, or nil. It may be nil.
 	MayFlush func(context.Context) error
+	// ChangedConfig returns a config file that the daemon has not loaded yet, or "". It may be nil.
+	ChangedConfig func() string
 	// Stream runs List. Default: Runner.Stream.
 	Stream stream
 	// Mover moves the queue if Move is empty. It and Leftover may be nil.
@@ -124,6 +126,9 @@ func New(c Config) *Keeper {
 	}
 	if c.ReportFlow == nil {
 		c.ReportFlow = func(*v1.MailFlow) {}
+	}
+	if c.ChangedConfig == nil {
+		c.ChangedConfig = func() string { return "" }
 	}
 	if c.MayFlush == nil {
 		c.MayFlush = func(context.Context) error { return nil }

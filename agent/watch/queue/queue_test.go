@@ -82,7 +82,7 @@ func TestTheEntryIsOpenOnlyWhileMembersAskForIt(t *testing.T) {
 		"in a drain":      {State{Running: true, Open: true, Drains: true}, asked, 0, 0},
 		"stopped":         {State{Open: true}, asked, 0, 0},
 	} {
-		if got, _ := admitted(c.state, c.heard, now.Add(c.later)); len(got) != c.want {
+		if got, _ := admitted(c.state, c.heard, func() string { return "" }, now.Add(c.later)); len(got) != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

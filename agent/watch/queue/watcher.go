@@ -34,6 +34,7 @@ func open(d watch.Daemon) watch.Watcher {
 		return nil
 	}
 	c := Config{Runner: d.Runner(), Ticks: d.Host.Ticks, Logger: d.Log()}
+	c.ChangedConfig = func() string { return d.Health.Report().GetChangedConfig() }
 	if d.Separate {
 		c.Flush, c.List, c.Move = d.Config.GetFlushQueue(), d.Config.GetListQueue(), d.Config.GetMoveQueue()
 	}

@@ -35,6 +35,8 @@ type transport struct {
 	Program string `json:"program"`
 	// Values has a digest of each setting, since some contain passwords.
 	Values map[string]string `json:"values"`
+	// Contents has a digest of the tables and files that a chosen setting names. An agent of 0.5.0 sends none.
+	Contents map[string]string `json:"contents,omitempty"`
 	// Chosen names the settings that must be equal. The others are defaults, which change with
 	// the version of Postfix.
 	Chosen []string `json:"chosen"`
@@ -111,11 +113,17 @@ func transportDifference(from, to leg) string {
 // firstDifference returns the name of a setting that counts and differs between two transports, or "".
 func (t transport) firstDifference(other transport, counts func(setting string) bool) string {
 	for _, name := range slices.Concat(t.Chosen, other.Chosen) {
-		if t.Values[name] != other.Values[name] && counts(name) {
+		if t.differsFrom(other, name) && counts(name) {
 			return name
 		}
 	}
 	return ""
+}
+
+func (t transport) differsFrom(other transport, setting string) bool {
+	own, others := t.Contents[setting], other.Contents[setting]
+	bothHaveContent := own != "" && others != ""
+	return t.Values[setting] != other.Values[setting] || bothHaveContent && own != others
 }
 
 // staysFor returns the error for a recipient whose delivery depends on a setting that differs, or is unknown.

@@ -44,7 +44,11 @@ func (r deliveryReader) read(ctx context.Context, e envelope, hops []resolved, a
 		}
 		c := client{service, values}
 		if _, known := all.Transports[hop.transport]; !known {
-			all.Transports[hop.transport] = c.transport(written, r.postfix.Conf.Folder())
+			t := c.transport(written, r.postfix.Conf.Folder())
+			if t.Contents, err = r.contents(ctx, c, t.Chosen); err != nil {
+				return all, err
+			}
+			all.Transports[hop.transport] = t
 		}
 		d := delivery{Transport: hop.transport}
 		if c.connects() {
