@@ -67,9 +67,9 @@ func (d *draft) moveQueueFor(m *v1.Maintenance, c *storev1.MoveQueue) *storev1.R
 	return d.putNode(before, after)
 }
 
-// lacksConsent reports whether a move would go to an SMTP port, where nobody compares the messages,
-// although the operator has not accepted every difference. A source without a handover runs the
-// operator's own command.
+// lacksConsent reports whether a move to an SMTP port lacks one of its two flags. That port cannot compare
+// transports and TLS policies, so the operator must accept both differences. A source without a handover
+// needs no flag, because it runs the operator's own command.
 func lacksConsent(c *storev1.MoveQueue, source *v1.DaemonReport, way queueWay) bool {
 	acceptsAll := c.GetAllowOtherTls() && c.GetAllowOtherTransport()
 	return source.GetHandover() != nil && way.daemon == "" && !acceptsAll
