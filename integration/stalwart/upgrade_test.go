@@ -40,11 +40,8 @@ func useRelease(t *testing.T, version string) {
 	t.Setenv("ROSTER_BINARY", installed)
 }
 
-// upgrade installs this build over the release, and restarts the members and then the agents.
-// Status must stay OK.
-func (s *mailSite) upgrade() {
-	stop := s.staysOK(whileRestarting...)
-	defer stop()
+// install installs this build over the release, and restarts the members and then the agents.
+func (s *mailSite) install() {
 	installed := cluster.Binary(s.t)
 	if err := errors.Join(os.Symlink(thisBuild, installed+".new"), os.Rename(installed+".new", installed)); err != nil {
 		s.t.Fatal(err)
@@ -59,6 +56,13 @@ func (s *mailSite) upgrade() {
 		a.Start()
 		s.AwaitAgents(bound, a)
 	}
+}
+
+// upgrade is like install. Status must stay OK.
+func (s *mailSite) upgrade() {
+	stop := s.staysOK(whileRestarting...)
+	defer stop()
+	s.install()
 	s.Until(bound, "all new agents have connected", func(now *cluster.Status) error {
 		if now.State != "ok" || now.Sentences.Include(reasons.AgentVersions) {
 			return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
