@@ -49,7 +49,7 @@ var adopting = guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "ma
 		s.sh("mail-4", stalwartUnderItsUnit, "")
 		s.open("8080", "mail-4")
 		s.open("5232", "mail-2")
-		s.open("8008", "mail-3")
+		s.open("8443", "mail-3")
 		s.open("2525", "mail-1", "mail-5")
 		adopt(s)
 	}},

@@ -109,7 +109,7 @@ var guides = map[string]guide{
 		}},
 	}},
 	"Dovecot":  inSection(dovecot, "", "dovecot", 2, "143", "993", "110", "995"),
-	"Cyrus":    inSection(otherDaemon, "Cyrus", "cyrus-imapd", 3, "143", "110", "8008"),
+	"Cyrus":    inSection(otherDaemon, "Cyrus", "cyrus-imapd", 3, "143", "110", "8443").finally((*site).cyrusNeedsTLS),
 	"Apache":   inSection(otherDaemon, "Apache", "apache2", 1, "443").finally(davNeedsALogin("443", "/dav/")),
 	"Radicale": inSection(otherDaemon, "Radicale", "radicale", 1, "5232").finally(davNeedsALogin("5232", "/ann/")),
 	"Other":    inSection(otherDaemon, "A daemon without", "exim4", 1, "25"),

@@ -12,6 +12,13 @@ func davNeedsALogin(port, path string) func(*site) {
 	}
 }
 
+func (s *site) cyrusNeedsTLS() {
+	s.sh("mail-1", `bash -c 'exec 3<>/dev/tcp/mail-1/143; head -n 1 <&3' | grep LOGINDISABLED`, "")
+	list := "curl -fsS -X PROPFIND --resolve mail.example.org:8443:" + address("mail-1") + " https://mail.example.org:8443/dav/calendars"
+	s.fails("mail-1", list, "401")
+	s.fails("mail-1", "curl -sS http://mail-1:8008/", "curl: (7)")
+}
+
 // Without its restriction, the port would take mail for the host's own domain from anybody.
 func (s *site) submissionNeedsALogin() {
 	send := "echo 'Subject: hello' | curl -sS --ssl-reqd --insecure smtp://" + address("mail-1") + ":587/client.example.org " +
