@@ -190,8 +190,11 @@ func (s *Session) expectSilence(ctx context.Context) error {
 // configured for TLS, because plain HTTP ports also redirect to https.
 func refusesPlain(a *Answer, implicit bool) bool {
 	to, err := a.Location()
-	return a.StatusCode == http.StatusBadRequest && (bytes.Contains(a.Content, []byte("HTTPS")) || bytes.Contains(a.Content, []byte("SSL"))) ||
-		implicit && err == nil && to.Scheme == "https"
+	says := func(text string) bool { return bytes.Contains(a.Content, []byte(text)) }
+	asksForTLS := a.StatusCode == http.StatusBadRequest && (says("HTTPS") || says("SSL"))
+	failsHandshake := a.StatusCode == http.StatusInternalServerError && says("negotiating TLS")
+	redirects := implicit && err == nil && to.Scheme == "https"
+	return asksForTLS || failsHandshake || redirects
 }
 
 // errAlert means that the server answered plain text with a TLS alert.

@@ -24,6 +24,8 @@ var Home = mailserver.Home{
 	New:          func(mailserver.Daemon) any { return server{} },
 }
 
+const davPath = "/dav/calendars"
+
 type server struct{}
 
 func (server) Runs(program string, _ []string) bool {
@@ -35,6 +37,11 @@ func (server) Runs(program string, _ []string) bool {
 
 func (server) Discover(context.Context, discover.Process, *discover.Daemon) (discover.Offers, error) {
 	return func(address netip.AddrPort) []discover.Offer {
-		return discover.ListenerAt(address).Ask("/dav/calendars")
+		listener := discover.ListenerAt(address)
+		if found, _ := listener.AskOnce([]string{davPath}); len(found) > 0 {
+			return found
+		}
+		// At a TLS port, Cyrus answers plain text with an error in plain text. So that port does not look like one.
+		return listener.AskWithTLS(davPath)
 	}, nil
 }

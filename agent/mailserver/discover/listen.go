@@ -59,11 +59,17 @@ func takesIPv4(port uint16) bool {
 func (l Listener) Ask(davPaths ...string) []Offer {
 	found, refused := l.AskOnce(davPaths)
 	if refused {
-		l.Secure = true
-		found, _ = l.AskOnce(davPaths)
-		for i := range found {
-			found[i].TLS = v1.Tls_TLS_IMPLICIT
-		}
+		return l.AskWithTLS(davPaths...)
+	}
+	return found
+}
+
+// AskWithTLS is like Ask, for a port that begins with a TLS handshake.
+func (l Listener) AskWithTLS(davPaths ...string) []Offer {
+	l.Secure = true
+	found, _ := l.AskOnce(davPaths)
+	for i := range found {
+		found[i].TLS = v1.Tls_TLS_IMPLICIT
 	}
 	return found
 }
