@@ -86,5 +86,6 @@ func (sh *shell) createAuthority(dir string, member raftnode.Identity) error {
 	sh.printLine("Restart it:         systemctl restart roster-server")
 	sh.becomeAdmin(member, identity.In(folder), true)
 	sh.printLine("Let agents join:    roster token create agent --uses 10")
+	sh.printLine("                    An agent can join as soon as `roster status` no longer shows its node as up.")
 	return sh.printData(&filev1.WrittenFiles{Files: authority.KeyFiles(dir)})
 }

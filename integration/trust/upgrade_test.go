@@ -1,4 +1,4 @@
-package upgrade
+package trust
 
 import (
 	"context"
@@ -24,7 +24,7 @@ import (
 func TestAClusterOf050WithoutCertificatesPagesUntilItHasAnAuthority(t *testing.T) {
 	require.Long(t)
 	require.Daemons(t)
-	old, _ := cluster.Release(t, root, "0.5.0")
+	old, _ := cluster.Release(t, "../..", "0.5.0")
 	current := cluster.Binary(t)
 	t.Setenv("ROSTER_BINARY", old)
 	c := cluster.Prepare(t, cluster.Options{Members: 1, Plain: true, HTTP: true})
@@ -66,7 +66,12 @@ func TestAClusterOf050WithoutCertificatesPagesUntilItHasAnAuthority(t *testing.T
 		return nil
 	})
 	env = append(env, "ROSTER_TOKEN="+strings.TrimSpace(token.Stdout))
-	run(append(printed(t, token.Stderr, "agent join -"), "--config", a.Config)...).OK(t)
+	cluster.Until(t, bound, "the node is silent, and joins", func() error {
+		if r := run(append(printed(t, token.Stderr, "agent join -"), "--config", a.Config)...); r.Code != 0 {
+			return errors.New(r.String())
+		}
+		return nil
+	})
 	a.Replace(current) // as --start does
 
 	cluster.Until(t, bound, "status is OK", func() error {
