@@ -48,9 +48,9 @@ var userTexts = map[string]string{
 	SecondDovecot: `{{nodes .}} must not serve beside another node, because two Dovecots corrupt the mailboxes that they share; fix: ` + keepUsersApart,
 	DovecotMayRun: `no spare starts, because {{.node}} may still have mailboxes open; ` +
 		"fix: bring {{.node}} back; if you cannot, power the host off, and only then run `roster node remove --force {{.node}}`",
-	UsersOffline:  userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
-	UsersMove:     userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
-	UsersArrive:   `other nodes are taking these users over`,
+	UsersOffline: userShare + ` {{if .maybe}}may be{{else}}are{{end}} offline`,
+	UsersMove:    userShare + ` {{if .details}}wait to move to another node: {{join .details "; "}}{{else}}move {{with .node}}from {{.}} {{end}}to another node{{end}}`,
+	UsersArrive:  `other nodes are taking these users over`,
 	UsersRegroup: `all clients of store {{.store}} are disconnected one time; afterwards ` +
 		`{{if .on}}only one node opens each user's mailbox{{else}}every node may open every mailbox, and that corrupts mailboxes unless a proxy keeps each user on one node{{end}}`,
 	UsersStayOn:    "store {{.store}} keeps `users: {{.grouping}}`, although the topology does not say so; fix: apply a topology with that key, or with `users: off`",
