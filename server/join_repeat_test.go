@@ -1,11 +1,8 @@
 package server
 
 import (
-	"bytes"
-	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -209,39 +206,4 @@ func TestTheWarningOfAUsersCertificateEndsWithIt(t *testing.T) {
 			}
 		}
 	}
-}
-
-// lines passes each log line to a channel, and drops it if the channel is full.
-type lines chan string
-
-func (l lines) Write(p []byte) (int, error) {
-	select {
-	case l <- string(bytes.Clone(p)):
-	default:
-	}
-	return len(p), nil
-}
-
-func TestAMemberWarnsOfKeysThatEverybodyCanRead(t *testing.T) {
-	t.Parallel()
-	g := startOwn(t)
-	r := g.members[0]
-	g.end(r)
-	want := map[string]bool{}
-	for _, name := range []string{"unseal.key", "certificate.pem", "admin/certificate.pem"} {
-		want[filepath.Join(r.dir, name)] = true
-		if err := os.Chmod(filepath.Join(r.dir, name), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	log := make(lines, 1000)
-	g.files = nil
-	g.startAs(r, Config{Logger: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
-	g.until("a warning for each file", func() bool {
-		for len(log) > 0 {
-			_, file, _ := strings.Cut(strings.TrimSpace(<-log), " file=")
-			delete(want, file)
-		}
-		return len(want) == 0
-	})
 }

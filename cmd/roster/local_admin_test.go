@@ -113,10 +113,15 @@ func TestAMembersKeyThatEveryAccountCanReadPagesAndFoundsNoCluster(t *testing.T)
 	if c.pagesFor(reasons.KeyReadable, c.first) {
 		t.Error("status pages for a private key")
 	}
-	chmod(0o644, files.Key)
-	if !c.pagesFor(reasons.KeyReadable, c.first) {
-		t.Error("status does not page")
+	chmod(0o755, filepath.Join(c.first.dir, "admin"))
+	for _, name := range []string{"unseal.key", "certificate.pem", "admin/certificate.pem"} {
+		chmod(0o644, filepath.Join(c.first.dir, name))
+		if !c.pagesFor(reasons.KeyReadable, c.first) {
+			t.Errorf("status does not page for %s", name)
+		}
+		chmod(0o600, filepath.Join(c.first.dir, name))
 	}
+	chmod(0o644, files.Key)
 	found := c.newMember("m2").with("init", "--cluster", "d", "--ca", files.CA, "--cert", files.Cert, "--key", files.Key)
 	if _, err := verb(t, found...); err == nil {
 		t.Error("init accepts the key")
