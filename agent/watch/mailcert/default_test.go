@@ -21,14 +21,19 @@ func TestADefaultReloadThatCouldDoHarmIsLeftOutAndNamedOnlyAfterARenewal(t *test
 	for name, c := range map[string]struct {
 		guard    ReloadGuard
 		hidesKey bool
+		expired  bool
 		reloads  int
 	}{
-		"no obstacle":       {reloads: 1},
-		"it ends sessions":  {guard: endsSessions{}},
-		"an unreadable key": {hidesKey: true},
+		"no obstacle":                            {reloads: 1},
+		"it ends sessions":                       {guard: endsSessions{}},
+		"an unreadable key":                      {hidesKey: true},
+		"it ends sessions, and new clients fail": {guard: endsSessions{}, expired: true, reloads: 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			dir, served, s := t.TempDir(), testcert.New(testcert.Month), &server{}
+			if c.expired {
+				served = testcert.New(-time.Hour)
+			}
 			s.Certificate, s.Key = served.Write(dir)
 			if c.hidesKey {
 				s.Key = t.TempDir() // even root cannot read a folder

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"roster/internal/diagnosis"
+	v1 "roster/proto/roster/v1"
 )
 
 // reloadEvery is the pause before the reload for the same files is repeated.
@@ -75,6 +76,12 @@ func (a attempt) needsReload(v verdict) bool {
 	return v.report.GetFileIsNewer() && v.file.LoadedBy == ""
 }
 
+// failsClients reports whether no client can connect until the daemon loads a newer file. A reload is then
+// worth the sessions that it ends, since their clients can connect again.
+func (v verdict) failsClients() bool {
+	return v.isUsual && v.report.GetFileIsNewer() && v.report.GetValidity() == v1.Validity_VALIDITY_EXPIRED
+}
+
 // follow reloads a daemon that lacks a certificate in its files, and returns why that fails.
 func (w *Watch) follow(ctx context.Context, tried *attempt) error {
 	verdicts := w.update(func() {})
@@ -83,13 +90,13 @@ func (w *Watch) follow(ctx context.Context, tried *attempt) error {
 	}
 	if slices.ContainsFunc(verdicts, tried.needsReload) {
 		tried.repairs = false
-		return w.reload(ctx, tried)
+		return w.reload(ctx, tried, slices.ContainsFunc(verdicts, verdict.failsClients))
 	}
 	// A daemon that has started with a wrong key serves no certificate at all.
 	isAccepted := func(v verdict) bool { return v.report.GetValidity().Accepted() }
 	if tried.repairs && !w.serves() && slices.ContainsFunc(verdicts, isAccepted) {
 		once := attempt{}
-		_ = w.reload(ctx, &once) // it may not run
+		_ = w.reload(ctx, &once, false) // it may not run
 		tried.repairs = once.at.IsZero()
 	}
 	return nil
@@ -97,7 +104,7 @@ func (w *Watch) follow(ctx context.Context, tried *attempt) error {
 
 // reload reloads the daemon if that is due. It returns why the daemon has the old certificate, or nil
 // while the next probe may still confirm the new one.
-func (w *Watch) reload(ctx context.Context, last *attempt) error {
+func (w *Watch) reload(ctx context.Context, last *attempt, mayCutSessions bool) error {
 	if time.Since(last.at) >= reloadEvery {
 		if err := w.cfg.MayReload(); err != nil {
 			return err
@@ -105,7 +112,7 @@ func (w *Watch) reload(ctx context.Context, last *attempt) error {
 		if err := unproven(w.facts.files); err != nil {
 			return err
 		}
-		if err := w.cfg.Daemon.cutsSessions(ctx); err != nil {
+		if err := w.cfg.Daemon.cutsSessions(ctx); err != nil && !mayCutSessions {
 			return err
 		}
 		last.err = w.cfg.Daemon.reload(ctx)
