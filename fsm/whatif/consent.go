@@ -12,8 +12,6 @@ import (
 	"roster/internal/mail/background"
 	"roster/internal/node"
 	"roster/internal/slice"
-	"roster/internal/zone"
-	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -95,22 +93,7 @@ func (c *Cluster) ends(effective *v1.Topology, target *placement.Target) []strin
 	if effective == c.Topology {
 		return nil
 	}
-	return slices.Concat(c.Removes(effective), c.abandonedPlaces(effective, target), endedNames(c.Topology, effective))
-}
-
-// endedNames lists the zone, or else its name for SPF, if a topology no longer has it.
-func endedNames(before, after *v1.Topology) []string {
-	name := before.GetDns().GetZone()
-	hasSPF := func(t *v1.Topology) bool { return len(health.SenderDomains(t)) > 0 }
-	switch {
-	case name == "":
-		return nil
-	case naming.Absolute(name) != naming.Absolute(after.GetDns().GetZone()):
-		return []string{name}
-	case hasSPF(before) && !hasSPF(after):
-		return []string{zone.SPFName(before.GetDns())} // an SPF record that includes it would be invalid
-	}
-	return nil
+	return slices.Concat(c.Removes(effective), c.abandonedPlaces(effective, target), c.endedNames(effective, target))
 }
 
 // StopsMuch reports whether a topology uses over MostStops percent fewer nodes than serve now. The other

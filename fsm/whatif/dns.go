@@ -7,7 +7,10 @@ import (
 
 	"roster/fsm/placement"
 	"roster/fsm/schema"
+	"roster/fsm/topology"
+	"roster/internal/health"
 	"roster/internal/zone"
+	"roster/proto/naming"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -19,10 +22,7 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 	if effective.GetDns() == nil && c.Topology.GetDns() == nil {
 		return nil, nil
 	}
-	byID := func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) }
-	before := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former}
-	after := Cluster{Nodes: assigned(before.Nodes, target.Wanted(effective)), Topology: effective, Former: c.Former}
-	faults, warnings := zone.CheckPlanned(before.Traffic(nil).Answer(), after.Traffic(nil).Answer())
+	faults, warnings := zone.CheckPlanned(c.trafficAround(effective, target))
 	tooShort := zone.CheckDrainDelay(effective.GetDns(), effective.GetPolicy().GetDrainDelay().AsDuration())
 	if schema.Number(c.Schema).Since(schema.Sixth) {
 		faults = append(faults, tooShort...)
@@ -30,4 +30,31 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 		warnings = append(warnings, tooShort...)
 	}
 	return c.refuseNew(effective, ErrDNS, faults, warnings)
+}
+
+// trafficAround returns where clients go before and after a plan.
+func (c *Cluster) trafficAround(effective *v1.Topology, target *placement.Target) (before, after *v1.Traffic) {
+	byID := func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) }
+	now := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former}
+	then := Cluster{Nodes: assigned(now.Nodes, target.Wanted(effective)), Topology: effective, Former: c.Former}
+	return now.Traffic(nil).Answer(), then.Traffic(nil).Answer()
+}
+
+// endedNames lists the zone if a topology no longer has it, and otherwise the names in it that end. A service
+// that ends has its own consent, which covers its names.
+func (c *Cluster) endedNames(effective *v1.Topology, target *placement.Target) []string {
+	dns := c.Topology.GetDns()
+	if dns.GetZone() == "" {
+		return nil
+	}
+	if naming.Absolute(dns.GetZone()) != naming.Absolute(effective.GetDns().GetZone()) {
+		return []string{dns.GetZone()}
+	}
+	before, after := c.trafficAround(effective, target)
+	names := zone.EndedNames(before, after, topology.Placed(effective))
+	hasSPF := func(t *v1.Topology) bool { return len(health.SenderDomains(t)) > 0 }
+	if hasSPF(c.Topology) && !hasSPF(effective) {
+		names = append(names, zone.SPFName(dns)) // an SPF record that includes it would be invalid
+	}
+	return names
 }

@@ -46,6 +46,12 @@ func TestAPlanChecksTheZone(t *testing.T) {
 	if plan, err := c.Plan(usual); err != nil || len(plan.GetNotices()) > 0 {
 		t.Errorf("with the default drain_delay: %v, %v", plan.GetNotices(), err)
 	}
+	for services, ends := range map[string]string{"imap, jmap": "jmap.z.test", "imap": "jmap"} {
+		plan, err := c.Plan(file(services, "direct", "7s", ", services: [imap]"))
+		if err != nil || !slices.Equal(plan.GetEnds(), []string{ends}) {
+			t.Errorf("with %s in the pool and only imap in DNS, it ends %v: %v", services, plan.GetEnds(), err)
+		}
+	}
 	without := file("imap, jmap", "direct", "7s", "")
 	without.Dns = nil
 	for want, top := range map[string]*v1.Topology{

@@ -173,6 +173,17 @@ func TestAPlanSaysWhichOfSeveralStoresKeepsTheName(t *testing.T) {
 	}
 }
 
+func TestANameEndsIfItLeadsToAnotherStore(t *testing.T) {
+	old, added := node("10.0.0.1", "", stored("two", "nfs")), node("10.0.0.2", "", stored("one", "sql"))
+	one, two := answer(cluster(t, "", old)), answer(cluster(t, "", old, added))
+	if ended := zone.EndedNames(one, two, []string{"imap"}); !slices.Contains(ended, "imap.z.test") {
+		t.Errorf("the first pool gets another store, and these end: %v", ended)
+	}
+	if ended := zone.EndedNames(two, two, []string{"imap"}); len(ended) > 0 {
+		t.Errorf("nothing changes, and these end: %v", ended)
+	}
+}
+
 func TestALargeNameHasAddressesOfEveryRegion(t *testing.T) {
 	in := cluster(t, "")
 	for i := range 5000 {
