@@ -93,8 +93,11 @@ func (p Program) As(t testing.TB, version string) Program {
 // Install replaces a file with a copy of the program, as a package does. Processes of the old file continue.
 func (p Program) Install(t testing.TB, file string) Program {
 	t.Helper()
-	if out, err := exec.Command("install", p.Path, file).CombinedOutput(); err != nil {
+	if out, err := exec.Command("install", p.Path, file+".new").CombinedOutput(); err != nil {
 		t.Fatalf("install %s: %v\n%s", file, err, out)
+	}
+	if err := os.Rename(file+".new", file); err != nil { // an agent must never see half a file
+		t.Fatal(err)
 	}
 	p.Path = file
 	return p
