@@ -17,7 +17,7 @@ import (
 // longestDrain is the upper limit for a drain that an operator's deadline shortens.
 const longestDrain = 30 * 24 * time.Hour
 
-// MaxDNSWait is how long a drain waits at most until the DNS secondaries know of it.
+// MaxDNSWait is how long a drain waits for a silent DNS secondary. A service that has failed waits no longer for any.
 const MaxDNSWait = 30 * time.Second
 
 // drainTimes returns how long a service that begins to drain accepts new sessions, and
@@ -102,14 +102,27 @@ func ShortenDrains(n *v1.Node) {
 // DrainEnds returns when a drain in progress ends. The agent then closes the sessions
 // that are left.
 func DrainEnds(n *v1.Node, a *v1.Assignment) time.Time {
-	since, delay := a.GetChangeTime().AsTime(), a.GetDrainDelay().AsDuration()
-	return since.Add(max(delay, within(n, a.GetDnsWait().AsDuration()+delay+a.GetDrainTimeout().AsDuration(), since)))
+	return a.GetChangeTime().AsTime().Add(lengthAfter(a.GetDnsWait().AsDuration(), n, a))
 }
 
-// dnsWait returns the version of the zone for which a new drain waits, and for how long at most.
+// LongestDrain returns how long a drain in progress takes at most, if the DNS secondaries follow the zone.
+func LongestDrain(n *v1.Node, a *v1.Assignment) time.Duration {
+	return lengthAfter(min(a.GetDnsWait().AsDuration(), MaxDNSWait), n, a)
+}
+
+func lengthAfter(wait time.Duration, n *v1.Node, a *v1.Assignment) time.Duration {
+	delay := a.GetDrainDelay().AsDuration()
+	return max(delay, within(n, wait+delay+a.GetDrainTimeout().AsDuration(), a.GetChangeTime().AsTime()))
+}
+
+// dnsWait returns the version of the zone for which a new drain waits, and for how long at most. A service that
+// works has no limit, since it would refuse the clients that DNS still sends to it.
 func dnsWait(n *v1.Node, service string, at At) (version uint64, limit *durationpb.Duration) {
 	if at.AwaitedZone == 0 || !node.InDNS(at.Topology.GetDns(), n, service) {
 		return 0, nil
+	}
+	if at.Schema.Since(schema.Sixth) && node.Live(n) && node.Serving(n, service) {
+		return at.AwaitedZone, durationpb.New(longestDrain)
 	}
 	return at.AwaitedZone, durationpb.New(MaxDNSWait)
 }
@@ -130,7 +143,7 @@ func ConfirmZone(n *v1.Node, version uint64, now time.Time) *v1.Node {
 	after := node.Copy(n)
 	after.Generation++
 	for _, a := range slice.Filter(n.GetAssignments(), waits) {
-		waited := min(max(0, now.Sub(a.GetChangeTime().AsTime())), MaxDNSWait)
+		waited := min(max(0, now.Sub(a.GetChangeTime().AsTime())), a.GetDnsWait().AsDuration())
 		edit(after, a.GetService(), func(a *v1.Assignment) { a.AwaitedZone, a.DnsWait = 0, durationpb.New(waited) })
 	}
 	return after

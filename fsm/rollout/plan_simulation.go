@@ -133,7 +133,7 @@ func (s *simulation) settle() bool {
 				longest = max(longest, node.StartLimit(node.Report(n, a.GetService())))
 				start = max(start, health.ExpectedStart(n, a.GetService()))
 			case draining:
-				longest = max(longest, effect.DrainEnds(n, a).Sub(a.GetChangeTime().AsTime())+StopGrace)
+				longest = max(longest, effect.LongestDrain(n, a)+StopGrace)
 				drain = max(drain, ExpectedDrain(n, a))
 				fallthrough
 			case queued:

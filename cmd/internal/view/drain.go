@@ -86,7 +86,8 @@ func draining(host *v1.Node, a *v1.Assignment) string {
 	}
 	uncounted := len(left) > 0 && r.Sessions == nil && len(node.Claim(host, a.GetService()).GetEndpoints()) > 0
 	onlyMail := r.GetSessions() == 0 && len(left) > 0 && !uncounted // the timeout does not end the wait for a queue
-	if a.GetDrainTimeout() != nil && a.GetChangeTime() != nil && !onlyMail {
+	hasEnd := a.GetDrainTimeout() != nil && a.GetChangeTime() != nil && a.GetAwaitedZone() == 0
+	if hasEnd && !onlyMail {
 		ends := effect.DrainEnds(host, a)
 		text += "; its " + noun + "s end by " + word.Clock(timestamppb.New(ends)) + " UTC"
 	}
