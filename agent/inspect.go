@@ -4,9 +4,11 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"roster/agent/config"
 	"roster/agent/daemon"
+	"roster/internal/diagnosis/redact"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -25,10 +27,10 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	found := &filev1.AgentCheck{Node: cfg.Node}
+	found, ownDir := &filev1.AgentCheck{Node: cfg.Node}, filepath.Join(cfg.Dir, "daemons")
 	lacksRights := !a.observes() && (a.observer || unitRunsAsObserver(ctx))
 	for _, d := range cfg.Daemons {
-		spec, own := a.specOf(d, dir, "check"), a.specOf(d, filepath.Join(cfg.Dir, "daemons"), "")
+		spec, own := a.specOf(d, dir, "check"), a.specOf(d, ownDir, "")
 		if err := os.MkdirAll(spec.Dir, 0o700); err != nil {
 			return nil, err
 		}
@@ -42,6 +44,8 @@ func Inspect(ctx context.Context, cfg Config) (*filev1.AgentCheck, error) {
 		}
 		found.Daemons = append(found.Daemons, one)
 	}
+	// A fix must name the files of the running agent.
+	found = redact.Strings(found, func(_, text string) string { return strings.ReplaceAll(text, dir, ownDir) })
 	return a.withoutSecrets(ctx, found), nil
 }
 
