@@ -95,6 +95,6 @@ func namesOf(unusable []*v1.UnusableServers) (names []string) {
 
 // oneLine returns a text that members store.
 func oneLine(text string) string {
-	text = strings.Join(strings.Fields(strings.ReplaceAll(text, "\n", "; ")), " ")
+	text = strings.Join(strings.Fields(strings.NewReplacer(":\n", ": ", "\n", "; ").Replace(text)), " ")
 	return diagnosis.OneLine(text, longestFailure)
 }
