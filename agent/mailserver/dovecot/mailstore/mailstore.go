@@ -45,7 +45,9 @@ type Store struct {
 	reads, writes filetrial.Runner
 	// hangs is true if the last read did not end in time.
 	hangs bool
-	user  atomic.Pointer[string]
+	// closedMount is the last mount for which closeMountPoint has succeeded.
+	closedMount string
+	user        atomic.Pointer[string]
 	// readFinding and writeFinding are about the present failure of each part.
 	readFinding, writeFinding finding
 
@@ -117,7 +119,10 @@ func (s *Store) judgeRead(p place, err error) error {
 		return fmt.Errorf("%w: its mail store %s does not answer", check.ErrUnhealthy, p.Folder)
 	case missing && !p.WasRead:
 		return checkpart.NotTried("%s does not exist yet", p.Folder)
-	case missing, errors.Is(err, errUnmounted):
+	case errors.Is(err, errUnmounted):
+		return fmt.Errorf("%w: its mail store %s: %w; if that is intended, run `chmod a+x` on that mount point, and remove %s",
+			check.ErrUnhealthy, p.Folder, err, s.cfg.Record)
+	case missing:
 		return fmt.Errorf("%w: its mail store %s: %w; if that is intended, remove %s", check.ErrUnhealthy, p.Folder, err, s.cfg.Record)
 	}
 	return fmt.Errorf("%w: its mail store %s: %w", check.ErrUnhealthy, p.Folder, err)
@@ -127,7 +132,12 @@ func (s *Store) write(ctx context.Context, attempt checkpart.Attempt) error {
 	if attempt.Observes {
 		return checkpart.NotTried("the agent only observes, so it only reads")
 	}
-	try := func(p place) error { return s.writeTo(ctx, p) }
+	try := func(p place) error {
+		if isAgent := attempt.LastClient != nil; isAgent {
+			s.closeOnce(ctx, p)
+		}
+		return s.writeTo(ctx, p)
+	}
 	return s.sample(ctx, attempt, &s.writeFinding, try, s.judgeWrite)
 }
 

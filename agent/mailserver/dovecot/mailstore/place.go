@@ -117,7 +117,8 @@ func isUnmounted(path string) bool {
 	if err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &file); err != nil {
 		return errors.Is(err, os.ErrNotExist)
 	}
-	return file.Attributes&unix.STATX_ATTR_MOUNT_ROOT == 0 && path != "/" && sameDevice(path, path+"/..")
+	target, err := filepath.EvalSymlinks(path) // a closed mount point does not show its ".."
+	return err == nil && file.Attributes&unix.STATX_ATTR_MOUNT_ROOT == 0 && target != "/" && sameDevice(target, filepath.Dir(target))
 }
 
 // mountOf returns where the file system of a folder begins, or "".
