@@ -33,8 +33,8 @@ loses less data.
    tokens.
 4. Give each user a new certificate. The restore revokes the old ones, since the snapshot lacks
    later revocations. Agents, and the hosts of balancers and verifiers, keep theirs.
-5. Run "roster status". It names the nodes whose services have changed after the snapshot. Run
-   "roster node adopt" for each of them.
+5. Run "roster status". If it names a node that has newer orders than the members, run
+   "roster node adopt" for it.
 
 The nodes' services continue to run. When the agents have reported, Roster moves services to
 match the restored topology. It starts new services before it stops old ones. For more, see
