@@ -164,7 +164,7 @@ func (s *hostSite) change(topology string, meanwhile func()) {
 		s.t.Fatal(err)
 	}
 	events := s.FollowEvents(nil)
-	s.CLI("topology", "apply", "-f", file, "--plan", planned.Plan.Basis, "--allow-stop").OK(s.t)
+	s.CLI("topology", "apply", "-f", file, "--plan", planned.Plan.Basis, "--allow-stop", "--allow-end", "pop3").OK(s.t)
 	meanwhile()
 	s.Settled(bound, "next")
 

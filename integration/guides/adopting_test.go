@@ -70,7 +70,7 @@ systemctl start stalwart
 `
 
 func adopt(s *site) {
-	const answers = " --balancer 127.0.0.1 --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
+	const answers = " --yes --balancer 127.0.0.1 --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
 	services := map[string]int{"mail-1": 5, "mail-2": 3, "mail-3": 3, "mail-4": 6, "mail-5": 4}
 	before := map[string]string{}
 	for _, node := range s.nodes {

@@ -218,8 +218,7 @@ func TestKnownSecretsAndAddressesDoNotLeaveTheAgent(t *testing.T) {
 	h.write("output", "with "+secondPassword+" and "+token)
 	for _, format := range []string{"table", "json"} {
 		r := cluster.Run(t, "agent", "check", "--config", h.agent.Config, "-o", format)
-		inConfig := regexp.MustCompile(`API_TOKEN"?: "?` + regexp.QuoteMeta(token))
-		lacks(t, "agent check", inConfig.ReplaceAllString(r.Stdout+r.Stderr, ""), private)
-		has(t, "agent check", r.Stdout, token, "exit status 1") // scripts read the config
+		lacks(t, "agent check", r.Stdout+r.Stderr, private)
+		has(t, "agent check", r.Stdout, "API_TOKEN", "exit status 1")
 	}
 }

@@ -23,6 +23,7 @@ import (
 
 	"roster/integration/rig/accounts"
 	"roster/integration/rig/require"
+	"roster/internal/mail/service"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -47,7 +48,7 @@ type Instance struct {
 	Command *filev1.ProcessConfig
 }
 
-// Config returns the daemon's entry in the agent's config, for the process driver. Each Dovecot
+// Config returns the daemon's entry in the agent's config, for the process driver. Each daemon with mailboxes
 // claims the same store, so that it may replace another one.
 func (i *Instance) Config() *filev1.DaemonConfig {
 	config := &filev1.DaemonConfig{
@@ -56,7 +57,7 @@ func (i *Instance) Config() *filev1.DaemonConfig {
 			Name: i.Service, Endpoints: []*filev1.EndpointConfig{{Host: i.Host, Port: uint32(i.Port), Tls: v1.Tls_TLS_NONE}},
 		}},
 	}
-	if i.Service == "imap" {
+	if service.Of(i.Service).HasMailboxes() {
 		config.Storage = "nfs-1"
 	}
 	return config

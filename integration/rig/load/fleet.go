@@ -165,7 +165,7 @@ func (a *agent) claims() *v1.NodeClaims {
 	claims := &v1.NodeClaims{Region: "a", Zone: "a1"}
 	for i, s := range FleetServices {
 		claims.Services = append(claims.Services, &v1.ServiceClaim{
-			Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Driver: "none",
+			Name: s, ChangeMode: v1.ChangeMode_CHANGE_MODE_LIVE, Driver: "none", Storage: "nfs-1",
 			Endpoints: []*v1.Endpoint{{Service: s, Node: a.id, Host: "127.0.0.1", Port: uint32(1000 + i), Tls: v1.Tls_TLS_NONE}},
 		})
 	}
