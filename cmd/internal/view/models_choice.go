@@ -39,7 +39,7 @@ func (c Choice) writeCommands(out *strings.Builder, look Look, r *v1.CompareMode
 		command([]string{"preset", "MODEL"}, c.PresetFlags, c.ClusterFlags, []string{">", "MODEL.yaml"})
 	case c.Live:
 		file := c.Model + ".yaml"
-		say("Next, write its topology. Copy your own keys into the file, such as policy and dns. Then apply it:")
+		say("Next, write its topology, and apply it:")
 		command([]string{"preset", c.Model}, c.PresetFlags, c.ClusterFlags, []string{">", file})
 		command([]string{"apply", "-f", file}, needFlags(chosen.GetMoves()), c.ClusterFlags)
 	default:

@@ -25,7 +25,7 @@ function commands({ model, moves }, additions) {
   const preset = ["roster topology preset", model, ...additions.map(flag), ">", file];
   const apply = ["roster topology apply -f", file, ...moves.needs.map(flag)];
   return [
-    h("p", null, "Write its topology. Copy your own keys into the file, such as `policy` and `dns`. Then apply it:"),
+    h("p", null, "Write its topology, and apply it:"),
     h("pre", { id: "commands" }, `${preset.join(" ")}\n${apply.join(" ")}`),
   ];
 }
