@@ -147,7 +147,7 @@ func TestAnotherSeriesStartsOnlyWhenAllNodesHaveIt(t *testing.T) {
 	s.Agents["a"].Kill()
 	s.install("a", newer)
 	s.Agents["a"].Start()
-	s.says(2, "NEEDS_RESTART", "a", newer)
+	s.says(2, "AGENT_WARNS", "CANNOT_START", "a")
 	t.Log(s.CLI("status"), s.CLI("node", "get", "a"))
 	s.kill("a")
 	s.says(1, "SERIES_CONFLICT", "a", "1.0")

@@ -1,6 +1,7 @@
 package stalwart
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -31,12 +32,14 @@ func TestAClusterOf050WithTheRecoveryAdministratorPagesUntilItsNodesRestart(t *t
 	viewer := identity.Files(s.Certs("viewer", "prometheus"))
 	s.awaitWarning("degraded", health.RecoveryAdmin, len(s.like))
 	s.AwaitMetric(bound, metrics, viewer, "roster_unsafe", 1)
-	shown := strings.Join(strings.Fields(s.CLI("status").Stdout), " ")
 	fix := []string{"roster node drain NODE --wait", "roster node undrain NODE"}
 	for _, command := range fix {
-		if !strings.Contains(shown, command) {
-			t.Fatalf("status lacks `%s`: %s", command, shown)
-		}
+		cluster.Until(t, bound, "status has the fix of the new agents", func() error {
+			if shown := strings.Join(strings.Fields(s.CLI("status").Stdout), " "); !strings.Contains(shown, command) {
+				return fmt.Errorf("it lacks `%s`: %s", command, shown)
+			}
+			return nil
+		})
 	}
 
 	recovery := program.Settings{Base: webScheme + front("jmap"), Password: password}

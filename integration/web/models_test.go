@@ -53,7 +53,7 @@ func TestThePageComparesTheModelsAsTheCommandDoesAndItsCommandsWork(t *testing.T
 	}
 
 	b.click(".models tr[data-key=paired] button")
-	b.shows("#chosen", "8 starts and 0 stops")
+	b.shows("#chosen", "12 starts and 4 stops")
 	b.looksSound("models")
 	b.click("#models [name=rebalance_sessions]")
 	b.shows("#commands", "preset paired --rebalance-sessions > paired.yaml\nroster topology apply -f paired.yaml")
