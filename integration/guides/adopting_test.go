@@ -1,6 +1,8 @@
 package guides
 
 import (
+	"fmt"
+	"io"
 	"strings"
 
 	"roster/integration/rig/manual"
@@ -70,7 +72,7 @@ systemctl start stalwart
 `
 
 func adopt(s *site) {
-	const answers = " --yes --balancer 127.0.0.1 --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
+	answers := " --yes --balancer " + address("client") + " --storage local --admin admin --password-file /etc/roster/stalwart-password\n"
 	services := map[string]int{"mail-1": 5, "mail-2": 3, "mail-3": 3, "mail-4": 6, "mail-5": 4}
 	before := map[string]string{}
 	for _, node := range s.nodes {
@@ -89,9 +91,23 @@ func adopt(s *site) {
 	s.healthy()
 	for _, node := range s.nodes {
 		s.serve(node, services[node])
-		s.until(node, `bash -c 'exec 3<>/dev/tcp/127.0.0.1/7410; echo other >&3; cat <&3'`, "down #", 1)
+		if answer := s.askAsBalancer(node, "other"); !strings.HasPrefix(answer, "down #") {
+			s.t.Errorf("%s tells its balancer %q", node, answer)
+		}
 		if after, _ := s.try(node, daemons, ""); after == "" || after != before[node] {
 			s.t.Errorf("the daemons of %s are\n%sand were\n%s", node, after, before[node])
 		}
 	}
+}
+
+// askAsBalancer returns what a node's agent says about a service.
+func (s *site) askAsBalancer(node, service string) string {
+	conn, err := s.nets["client"].Dial(address(node) + ":7410")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer func() { _ = conn.Close() }()
+	_, _ = fmt.Fprintln(conn, service) // the answer shows a failure
+	answer, _ := io.ReadAll(conn)
+	return string(answer)
 }

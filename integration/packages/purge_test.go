@@ -92,7 +92,7 @@ func TestInstallActAndPurgeLeaveMailWorking(t *testing.T) {
 	until("test -s /var/lib/roster/agent/dovecot-users.conf")
 	sh(`sed -i -E '/^(passdb|userdb) /a result_success = continue-ok' /etc/dovecot/conf.d/auth-passwdfile.conf.ext
 		echo '!include /var/lib/roster/agent/dovecot-users.conf' >>/etc/dovecot/dovecot.conf; doveadm reload; doveconf -n`, "/run/roster-users")
-	sh("roster topology apply -f /srv/mail.yaml --yes --allow-stop")
+	sh("roster topology apply -f /srv/mail.yaml --yes --allow-end imap,managesieve,pop3,smtp-inbound,submission")
 	until("roster node get mail-1; ! systemctl is-active dovecot && nft list ruleset | grep postfix && nft list ruleset | grep dovecot")
 	if send() == nil {
 		t.Fatal("port 25 is open")
