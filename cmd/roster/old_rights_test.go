@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"roster/client"
 	"roster/client/identity"
+	"roster/fsm"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	"roster/server/raftnode"
@@ -62,6 +64,34 @@ func TestARestoreEndsTheRightsOfOldMembersAndTokens(t *testing.T) {
 	c.wantNoRights("a member that joined after the snapshot, and whose name is in use again", later)
 	if _, err := c.as(c.first.dir, "user", "create", "ben", "--role", "admin", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
 		t.Errorf("the restored member: %v", err)
+	}
+}
+
+// A member applies its log only after it has found a leader, and takes calls before that.
+func TestARevokedUserCanDoNothingWhileAMemberStarts(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	c := startOwnCluster(t)
+	eve, ann := c.user("eve", "admin"), c.user("ann", "admin")
+	c.admin("certs", "revoke", "user/eve", "--yes")
+	for _, args := range [][]string{
+		{"freeze", "--for", "1h", "--reason", "test"},
+		{"token", "list"},
+		{"member", "snapshot", "save", filepath.Join(t.TempDir(), "snapshot")},
+	} {
+		c.first.stop()
+		c.start(c.first)
+		if _, err := c.as(eve, args...); client.Reason(err) != "REVOKED" {
+			t.Errorf("%v: %v", args, err)
+		}
+	}
+	if events := c.admin("event", "list", "-o", "json"); strings.Contains(events, `"`+fsm.EventFreezeCreated+`"`) {
+		t.Errorf("the revoked user has frozen the cluster: %s", events)
+	}
+	c.first.stop()
+	c.start(c.first)
+	if _, err := c.as(ann, "user", "create", "ben", "--role", "viewer", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
+		t.Errorf("another admin: %v", err)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"mime"
 	"net"
 	"net/http"
+	"time"
 
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
@@ -131,6 +132,7 @@ func callerOf(ctx context.Context, r *http.Request) metadata.MD {
 	sent := metadata.Pairs(auth.AddressKey, r.RemoteAddr)
 	if who := callerIn(ctx); !who.IsZero() {
 		sent.Set(auth.CallerKey, who.URI())
+		sent.Set(auth.CallerSinceKey, r.TLS.PeerCertificates[0].NotBefore.Format(time.RFC3339))
 	}
 	return sent
 }

@@ -70,6 +70,12 @@ func (n *Node) checkState() (current time.Time, lacks bool) {
 	return n.age.check(n.hasApplied)
 }
 
+// WasCurrent reports whether this member's state has been current at some time since its start.
+func (n *Node) WasCurrent() bool {
+	current, _ := n.checkState()
+	return !current.IsZero()
+}
+
 // StateAge returns how long ago this member's state was last known to be current. It returns false for a
 // state without any entry.
 func (n *Node) StateAge() (age time.Duration, known bool) {

@@ -69,7 +69,7 @@ func NewServer(cfg ServerConfig) *grpc.Server {
 		ClusterID:  func() string { return cfg.Machine.State().Cluster().GetId() },
 		RevokedAt:  func(party string) time.Time { return cfg.Machine.State().RevokedAt(party) },
 		Leaderless: cfg.Leaderless, LocalUsers: cfg.LocalUsers,
-		Refused: cfg.Refused, CheckMemberCall: cfg.CheckMemberCall,
+		Refused: cfg.Refused, CheckMemberCall: cfg.CheckMemberCall, AwaitState: cfg.Member.awaitState,
 	})
 	calls := interceptor{cfg.Machine, cfg.Logger}
 	options := []grpc.ServerOption{

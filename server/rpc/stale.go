@@ -108,6 +108,14 @@ func (m *Member) catchUp(ctx context.Context) error {
 	return nil
 }
 
+// awaitState is auth.Config.AwaitState. m may be nil.
+func (m *Member) awaitState(ctx context.Context) error {
+	if m == nil || m.Raft == nil || m.Raft.WasCurrent() {
+		return nil
+	}
+	return toStatus(m.Leader.Fresh(ctx))
+}
+
 // mayHavePresentState reports whether this member has a leader, and is not known to lack its entries.
 func (m *Member) mayHavePresentState() bool {
 	return m.Leader.HasLeader() && (m.Raft == nil || !m.Raft.CatchingUp()) // some tests have no Raft

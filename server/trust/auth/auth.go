@@ -49,6 +49,8 @@ type Config struct {
 	// RevokedAt returns when the certificates of a party (see Identity.Party) were last
 	// revoked. It may be nil.
 	RevokedAt func(party string) time.Time
+	// AwaitState returns once the member's state has been current since its start. It may be nil.
+	AwaitState func(context.Context) error
 	// CheckMemberCall returns an error if a caller with the role member may not make a call
 	// that the table allows. It may be nil.
 	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
@@ -117,7 +119,7 @@ func (g *Guard) Unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, 
 	if err := g.checkLeader(Caller(ctx), info.FullMethod, req); err != nil {
 		return nil, err
 	}
-	return handler(ctx, req)
+	return g.handleConfirmed(ctx, info.FullMethod, req, handler)
 }
 
 // Stream is a grpc.StreamServerInterceptor. It must be the first one.
@@ -127,14 +129,15 @@ func (g *Guard) Stream(srv any, stream grpc.ServerStream, info *grpc.StreamServe
 		return err
 	}
 	defer end()
-	return handler(srv, &guardedStream{stream, ctx, func(req any) error { return g.checkLeader(Caller(ctx), info.FullMethod, req) }})
+	return handler(srv, &guardedStream{stream, ctx, g, info.FullMethod})
 }
 
 // guardedStream is a stream whose context has the caller's identity.
 type guardedStream struct {
 	grpc.ServerStream
-	ctx   context.Context
-	check func(req any) error
+	ctx    context.Context
+	guard  *Guard
+	method string
 }
 
 // RecvMsg receives a request and checks it.
@@ -142,7 +145,17 @@ func (a *guardedStream) RecvMsg(m any) error {
 	if err := a.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	return a.check(m)
+	return a.guard.checkLeader(Caller(a.ctx), a.method, m)
+}
+
+// SendMsg sends an answer, unless the caller's certificate has been revoked.
+func (a *guardedStream) SendMsg(m any) error {
+	if a.guard.needsConfirmation(a.ctx, a.method) {
+		if err := a.guard.checkAgain(a.ctx); err != nil {
+			return err
+		}
+	}
+	return a.ServerStream.SendMsg(m)
 }
 
 func (a *guardedStream) Context() context.Context { return a.ctx }
