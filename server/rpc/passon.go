@@ -28,7 +28,7 @@ const (
 )
 
 // passOn returns the answer of a member that is current, or nil.
-func (m *Member) passOn(ctx context.Context, method string, request readRequest) proto.Message {
+func (m *Member) passOn(ctx context.Context, method string, request auth.ReadRequest) proto.Message {
 	other := m.currentMember(ctx)
 	if other == nil {
 		return nil

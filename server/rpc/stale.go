@@ -34,12 +34,9 @@ var worksWithoutState = []string{
 	v1.IncidentService_ListIncidents_FullMethodName,
 }
 
-// readRequest is the request of any read.
-type readRequest interface{ GetStale() bool }
-
 // answerRead is the interceptor for reads.
 func (m *Member) answerRead(ctx context.Context, request any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-	read, isRead := request.(readRequest)
+	read, isRead := request.(auth.ReadRequest)
 	if !isRead || !isPublicAPI(info.FullMethod) {
 		return handler(ctx, request)
 	}

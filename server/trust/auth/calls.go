@@ -97,6 +97,9 @@ func (g *Guard) begin(who identity.Identity) (end func(), err error) {
 // of users. Such a member might not know the newest revocations.
 const leaderlessFor = 10 * time.Second
 
+// ReadRequest is the request of any read.
+type ReadRequest interface{ GetStale() bool }
+
 // withoutLeader has the reads that help most while there is no leader. They answer from the member's own state.
 var withoutLeader = []string{
 	v1.ClusterService_GetStatus_FullMethodName,
@@ -114,7 +117,7 @@ func (g *Guard) checkLeader(who identity.Identity, method string, req any) error
 	if slices.Contains(withoutLeader, method) || strings.HasPrefix(method, "/grpc.") {
 		return nil
 	}
-	if r, ok := req.(interface{ GetStale() bool }); ok && r.GetStale() {
+	if r, ok := req.(ReadRequest); ok && r.GetStale() {
 		return nil
 	}
 	return rpcerror.New(codes.Unavailable, rpcerror.NoLeader,

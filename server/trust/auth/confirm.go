@@ -26,7 +26,7 @@ func (g *Guard) handleConfirmed(ctx context.Context, method string, req any, han
 	if !g.needsConfirmation(ctx, method) {
 		return handler(ctx, req)
 	}
-	if _, isRead := req.(interface{ GetStale() bool }); isRead || slices.Contains(withoutLeader, method) {
+	if _, isRead := req.(ReadRequest); isRead || slices.Contains(withoutLeader, method) {
 		answer, err := handler(ctx, req)
 		if revoked := g.checkAgain(ctx); revoked != nil {
 			return nil, revoked
@@ -53,12 +53,19 @@ func (g *Guard) needsConfirmation(ctx context.Context, method string) bool {
 
 // checkAgain returns an error if the caller's certificate is revoked in the present state.
 func (g *Guard) checkAgain(ctx context.Context) error {
-	who, since := Caller(ctx), CertificateBegin(ctx)
-	if forwarded := metadata.ValueFromIncomingContext(ctx, CallerSinceKey); g.config.Inner && len(forwarded) == 1 {
-		since, _ = time.Parse(time.RFC3339, forwarded[0]) // after an error, any revocation covers it
-	}
-	if at := who.RevokedAt(g.config.RevokedAt); !at.IsZero() && !since.After(at) {
+	who := Caller(ctx)
+	if at := who.RevokedAt(g.config.RevokedAt); !at.IsZero() && !g.callerSince(ctx).After(at) {
 		return rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "the certificate of %s was revoked; fix: issue a new one", who.Party())
 	}
 	return nil
+}
+
+// callerSince returns the begin of the caller's certificate. If that is unknown, any revocation covers it.
+func (g *Guard) callerSince(ctx context.Context) time.Time {
+	forwarded := metadata.ValueFromIncomingContext(ctx, CallerSinceKey)
+	if !g.config.Inner || len(forwarded) != 1 {
+		return CertificateBegin(ctx)
+	}
+	since, _ := time.Parse(time.RFC3339, forwarded[0]) // zero after an error
+	return since
 }
