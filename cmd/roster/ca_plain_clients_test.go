@@ -26,10 +26,12 @@ context.set_alpn_protocols(["h2"])
 context.wrap_socket(socket.create_connection((host, int(port))), server_hostname=host)`
 
 // curlStatus reads the status with the files in a folder, as the manual's scripts do.
-func curlStatus(m *ownMember, dir string) error {
+func curlStatus(m *ownMember, dir string) error { return curlCall(m, dir, "ClusterService/GetStatus") }
+
+func curlCall(m *ownMember, dir, call string) error {
 	files := identity.In(dir)
 	return runTool("curl", "-sS", "--noproxy", "*", "--fail-with-body", "--cacert", files.CA, "--cert", files.Cert, "-H", "Content-Type: application/json", "-d", "{}",
-		"https://"+m.http+"/roster.v1.ClusterService/GetStatus")
+		"https://"+m.http+"/roster.v1."+call)
 }
 
 // goHandshake connects as grpcurl and Prometheus do.

@@ -11,6 +11,7 @@ import (
 	"roster/client"
 	"roster/client/identity"
 	"roster/fsm"
+	"roster/integration/rig/loopback"
 	"roster/integration/rig/require"
 	"roster/proto/reasons"
 	"roster/server/raftnode"
@@ -92,6 +93,27 @@ func TestARevokedUserCanDoNothingWhileAMemberStarts(t *testing.T) {
 	c.start(c.first)
 	if _, err := c.as(ann, "user", "create", "ben", "--role", "viewer", "--out", filepath.Join(t.TempDir(), "ben")); err != nil {
 		t.Errorf("another admin: %v", err)
+	}
+}
+
+func TestTheHTTPPortOfAStartingMemberRefusesOnlyTheRevokedCertificate(t *testing.T) {
+	require.Real(t)
+	t.Parallel()
+	require.TLSClients(t)
+	c := startOwnCluster(t)
+	revoked := c.user("eve", "admin")
+	c.admin("certs", "revoke", "user/eve", "--yes")
+	issuedAgain := c.user("eve", "admin")
+	c.first.stop()
+	c.first.http = loopback.FreeAddress(t)
+	c.start(c.first)
+	const call = "AuthorityService/ListTokens"
+	if err := curlCall(c.first, revoked, call); err == nil {
+		t.Error("the revoked certificate reads the tokens")
+	}
+	c.admin("token", "list") // it waits for the leader
+	if err := curlCall(c.first, issuedAgain, call); err != nil {
+		t.Errorf("the new certificate: %v", err)
 	}
 }
 
