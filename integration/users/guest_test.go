@@ -143,9 +143,11 @@ func (s *fixture) addGuests(root, format string) (guests []*guest, power *powerS
 		mount -t tmpfs none /var/lib/nfs; mkdir /var/lib/nfs/v4recovery; touch /var/lib/nfs/{etab,rmtab}
 		exportfs -i -o rw,sync,fsid=0,no_root_squash,no_subtree_check 10.77.0.0/24:/srv
 		rpc.mountd -N 3; rpc.nfsd -N 3 -G 10 -L %.0f 8`, lease.Seconds()))
+	packaged, err := os.ReadFile("../../scripts/packages/modprobe.conf")
+	must(s.t, err)
 	for i := range 3 {
 		g := s.bootGuest(root, s.nextName(), 11+i)
-		g.sh("mkdir -p /etc/modprobe.d; echo 'options sunrpc max_resvport=992' >/etc/modprobe.d/mail.conf") // as `roster agent check` says
+		g.sh("mkdir -p /usr/lib/modprobe.d; cat >/usr/lib/modprobe.d/roster.conf <<'END'\n" + string(packaged) + "END")
 		g.atBoot("modprobe nfsv4; mount -t nfs4 -o vers=4.1 " + server.address + ":/ " + mailRoot)
 		g.sh("grep -qx 992 /proc/sys/sunrpc/max_resvport")
 		s.configure(g.host, format)

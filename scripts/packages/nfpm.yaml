@@ -19,6 +19,7 @@ contents:
   - {src: "${BUILD}/roster-${ARCH}", expand: true, dst: /usr/bin/roster, file_info: {mode: 0755}}
   - {src: scripts/packages/units/*.service, dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: scripts/packages/units/roster-agent.service.d/observe.conf, dst: /usr/lib/systemd/system/roster-agent.service.d/observe.conf, file_info: {mode: 0644}}
+  - {src: scripts/packages/modprobe.conf, dst: /usr/lib/modprobe.d/roster.conf, file_info: {mode: 0644}}
   - {dst: /etc/systemd/system/roster-agent.service.d, type: dir, file_info: {mode: 0755}}
   - {expand: true, src: "${BUILD}/man/*.gz", dst: /usr/share/man/man1/, file_info: {mode: 0644}}
   - {expand: true, src: "${BUILD}/completion/bash", dst: /usr/share/bash-completion/completions/roster, file_info: {mode: 0644}}
