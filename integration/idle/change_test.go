@@ -111,7 +111,7 @@ func TestFromUnifiedToServiceSpecificFewSessionsMoveTwice(t *testing.T) {
 	}
 	c.CLI("topology", "apply", "-f", preset("unified"), "--yes").OK(t)
 	c.Settled(bound, "unified")
-	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, haproxy.NoHeader, "--bind", netns.Hub)
+	proxy := haproxy.Follow(t, c.Background, haproxy.AsRendered, haproxy.NoHeader, "--allow-plain-passwords", "--bind", netns.Hub)
 	proxy.Await("imap", ids...)
 	proxy.AwaitFullWeight("imap", ids...)
 
