@@ -25,13 +25,11 @@ const (
 // maxPushShards is the maximum number of processes of one daemon that send push.
 const maxPushShards = 8
 
-// Limits for the certificates of a daemon, the names of a certificate or a sender, and the
-// addresses or faults of a sender.
+// Limits for the names of a certificate or a sender, and the addresses or faults of a sender.
 const (
-	maxCertificates = 8
-	maxDNSNames     = 100
-	maxSenderParts  = 16
-	maxFlowDomains  = 32
+	maxDNSNames    = 100
+	maxSenderParts = 16
+	maxFlowDomains = 32
 )
 
 // Limits for the addresses that a daemon trusts, and for a certificate that signs itself, in bytes.
@@ -133,7 +131,7 @@ func cleanTexts(all []string, most, longest int) []string {
 }
 
 func cleanCertificates(all []*v1.MailCertificate) []*v1.MailCertificate {
-	all = all[:min(len(all), maxCertificates)]
+	all = all[:min(len(all), node.MaxCertificates)]
 	for _, c := range all {
 		c.Ports, c.Names = c.GetPorts()[:min(len(c.GetPorts()), maxServices)], cleanTexts(c.GetNames(), maxDNSNames, MaxText)
 		c.File, c.FileError, c.ReloadError, c.Unknown = clip(c.GetFile()), clip(c.GetFileError()), clip(c.GetReloadError()), clip(c.GetUnknown())

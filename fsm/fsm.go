@@ -158,6 +158,7 @@ func (m *Machine) Compared() *State {
 
 // commit makes a draft the newest state.
 func (m *Machine) commit(d *draft) error {
+	d.orderStores()
 	d.advanceZone()
 	d.storeNodes()
 	d.trimEvents()

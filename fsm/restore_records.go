@@ -41,6 +41,7 @@ func (l *loader) takeHeader(h *storev1.SnapshotHeader) error {
 	}
 	l.header, l.index, l.eventsDropped, l.planningIndex, l.loopIndex = h, h.GetIndex(), h.GetEventsDroppedIndex(), h.GetPlanningIndex(), h.GetIndex()
 	l.zoneVersion, l.former, l.hasSecondaries = h.GetZoneVersion(), h.GetFormerPlaces(), h.GetHasSecondaries()
+	l.storeOrder = h.GetStoreOrder()
 	return nil
 }
 

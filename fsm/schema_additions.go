@@ -178,6 +178,9 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Sender.has_ptr":                {schema: schema.Sixth},
 	"roster.v1.Node.settings_changes":         {schema: schema.Sixth},
 	"roster.v1.TopologyRevision.schema":       {schema: schema.Sixth},
+
+	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},
+	"roster.v1.MailCertificate.never_valid":      {schema: schema.Sixth},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

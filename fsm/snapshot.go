@@ -75,6 +75,7 @@ func (s *State) walk(visit func(*storev1.SnapshotRecord) error) (err error) {
 	header := &storev1.SnapshotHeader{
 		Magic: snapshotMagic, Schema: max(1, s.cluster.GetSchema()), Index: s.index, ClusterId: s.cluster.GetId(), HasSecondaries: s.hasSecondaries,
 		EventsDroppedIndex: s.eventsDropped, PlanningIndex: s.planningIndex, ZoneVersion: s.zoneVersion, FormerPlaces: s.former, Evicted: map[string]string{},
+		StoreOrder: s.storeOrder,
 	}
 	for _, e := range tableEvicted.all(txn) {
 		header.Evicted[e.caller] = e.id

@@ -45,6 +45,8 @@ type core struct {
 	hasSecondaries bool
 	// See FormerPlaces.
 	former []*storev1.FormerPlace
+	// See StoreOrder.
+	storeOrder []string
 
 	// The number of nodes.
 	nodeCount   int

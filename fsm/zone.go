@@ -124,6 +124,9 @@ func (d *draft) changesZone() bool {
 	if now := d.cluster.GetSchema(); now >= schema.Fourth && now != d.base.cluster.GetSchema() {
 		return true
 	}
+	if !slices.Equal(d.storeOrder, d.base.storeOrder) {
+		return true
+	}
 	for id, m := range d.members.rows {
 		if m.GetAddress() != d.base.Member(id).GetAddress() {
 			return true
@@ -137,7 +140,7 @@ func (d *draft) changesZone() bool {
 		if d.since(schema.Third) && !sameVerdicts(before, after) {
 			return true
 		}
-		if d.since(schema.Sixth) && !sameOpener(before, after) {
+		if d.since(schema.Sixth) && !(sameOpener(before, after) && sameBadCertificates(before, after)) {
 			return true
 		}
 	}
@@ -177,4 +180,15 @@ func sameOpener(a, b *v1.Node) bool {
 		return true
 	}
 	return node.Observes(a) == node.Observes(b) && node.Users(a).GetGrouping() == node.Users(b).GetGrouping()
+}
+
+// sameBadCertificates compares what decides whether a peer's certificates are better. sameForZone has
+// compared the services.
+func sameBadCertificates(a, b *v1.Node) bool {
+	for _, assigned := range a.GetAssignments() {
+		if node.BadCertificatesOf(a, assigned.GetService()) != node.BadCertificatesOf(b, assigned.GetService()) {
+			return false
+		}
+	}
+	return true
 }

@@ -45,7 +45,7 @@ func ownAddress(id string, c *v1.NodeClaims) *v1.NodeClaims {
 
 func zoneOf(s *State) *zone.Zone {
 	answer := traffic.New(traffic.Cluster{
-		Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces(),
+		Nodes: s.Nodes(), Topology: s.Effective(), SafeMode: s.SafeMode(), Freezes: s.Freezes(), Former: s.FormerPlaces(), StoreOrder: s.StoreOrder(),
 	}).Answer()
 	answer.Members = s.MemberAddresses()
 	return zone.Build(answer)
@@ -100,7 +100,7 @@ func TestStatesWithOneVersionHaveOneZone(t *testing.T) {
 }
 
 func TestAFreezeThatKeepsClientsOnASickNodeChangesTheSerial(t *testing.T) {
-	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 7 { // Leaves changes only weights, and DNS has none
+	if fields := reflect.TypeFor[traffic.Cluster]().NumField(); fields != 8 { // Leaves changes only weights, and DNS has none
 		t.Errorf("traffic.Cluster has %d fields: changesZone must compare a new one, and server/traffic/dns must set it", fields)
 	}
 	b := published(t)

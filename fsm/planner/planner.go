@@ -27,6 +27,7 @@ func Cluster(s *fsm.State, effective *v1.Topology, now time.Time) *whatif.Cluste
 		Topology: effective, Written: s.Topology().GetTopology(), Nodes: s.Nodes(), Floors: s.Floors(), Members: s.Members(), Now: now, Override: s.SafeModeOverride(),
 		Restraints: rollout.Restraints{Freezes: s.Freezes(), SafeMode: s.SafeMode(), Approvals: s.Approvals(), Open: order.GetOpen()},
 		Revision:   s.Topology().GetRevision(), PlanningIndex: s.PlanningIndex(), Sizes: s.PoolSizes(), Former: s.FormerPlaces(),
+		StoreOrder: s.StoreOrder(),
 		UserTables: s.UserTables(), Epoch: s.Cluster().GetEpoch(), RolledBack: s.Topology().GetRollbackOf() != 0, Schema: s.Cluster().GetSchema(),
 		Kept: func(revision uint64) *v1.Topology {
 			if old := s.Revision(revision); old != nil {

@@ -35,7 +35,7 @@ func (r *Rule) backends() (all []*v1.Backend) {
 	}
 	stores := r.storesOfPools()
 	for _, service := range slices.Sorted(maps.Keys(stores)) {
-		for _, named := range withAliases(stores[service].names(service, r.Topology, nodes), nodes) {
+		for _, named := range r.withAliases(stores[service].names(service, r.Topology, nodes), nodes) {
 			b := &v1.Backend{Name: named.name, Aliases: named.aliases, Service: service, Store: named.Store}
 			for _, n := range nodes[named.Group] {
 				b.Servers = append(b.Servers, r.server(n, service))

@@ -145,17 +145,22 @@ func (p poolStores) laterNames(only []namedGroup, t *v1.Topology, servers map[he
 
 // withAliases returns the backends of a service that have nodes. The shorter names lead to the main
 // backend of each pool, and SERVICE to that of the first pool. So no name ends when a store appears.
-func withAliases(named []namedGroup, nodes map[health.Group][]*v1.Node) []namedGroup {
+func (r *Rule) withAliases(named []namedGroup, nodes map[health.Group][]*v1.Node) []namedGroup {
 	named = slices.DeleteFunc(named, func(b namedGroup) bool { return len(nodes[b.Group]) == 0 })
 	oldest := func(b namedGroup) time.Time {
 		return slices.MinFunc(nodes[b.Group], func(x, y *v1.Node) int {
 			return x.GetRegisterTime().AsTime().Compare(y.GetRegisterTime().AsTime())
 		}).GetRegisterTime().AsTime()
 	}
-	// The main backend of a pool has the most nodes, and then the oldest node.
+	// The main backend of a pool has the store that joined first, so a name stays with its mailboxes while
+	// nodes come and go. Before schema 6 and in an offline plan, the stores have no order.
+	rank := func(b namedGroup) uint { return uint(slices.Index(r.StoreOrder, node.StoreKey(b.Node, b.Store))) }
+	compare := func(a, b namedGroup) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), len(nodes[b.Group])-len(nodes[a.Group]), oldest(a).Compare(oldest(b)))
+	}
 	mains := make(map[string]*namedGroup)
 	for i, b := range named {
-		if best := mains[b.pool]; best == nil || cmp.Or(len(nodes[best.Group])-len(nodes[b.Group]), oldest(b).Compare(oldest(*best))) < 0 {
+		if best := mains[b.pool]; best == nil || compare(b, *best) < 0 {
 			mains[b.pool] = &named[i]
 		}
 	}

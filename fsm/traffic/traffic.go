@@ -25,6 +25,8 @@ type Cluster struct {
 	Freezes  []*v1.Freeze
 	// Former has the places that nodes have left.
 	Former []*storev1.FormerPlace
+	// StoreOrder has the stores in the order in which they joined, as node.StoreKey names them.
+	StoreOrder []string
 	// Leaves reports whether planned work drains a service on a node later. It may be nil.
 	Leaves func(node, service string) bool
 	// Schema is that of the cluster. 0 stands for the newest.

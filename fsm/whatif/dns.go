@@ -35,8 +35,8 @@ func (c *Cluster) checkDNS(effective *v1.Topology, target *placement.Target) ([]
 // trafficAround returns where clients go before and after a plan.
 func (c *Cluster) trafficAround(effective *v1.Topology, target *placement.Target) (before, after *v1.Traffic) {
 	byID := func(a, b *v1.Node) int { return cmp.Compare(a.GetId(), b.GetId()) }
-	now := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former}
-	then := Cluster{Nodes: assigned(now.Nodes, target.Wanted(effective)), Topology: effective, Former: c.Former}
+	now := Cluster{Nodes: slices.SortedFunc(slices.Values(c.Nodes), byID), Topology: c.Topology, Former: c.Former, StoreOrder: c.StoreOrder}
+	then := Cluster{Nodes: assigned(now.Nodes, target.Wanted(effective)), Topology: effective, Former: c.Former, StoreOrder: c.StoreOrder}
 	return now.Traffic(nil).Answer(), then.Traffic(nil).Answer()
 }
 

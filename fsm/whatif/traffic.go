@@ -24,7 +24,7 @@ func (c *Cluster) Traffic(leaves func(node, service string) bool) *Traffic {
 func (c *Cluster) forTraffic(leaves func(node, service string) bool) traffic.Cluster {
 	return traffic.Cluster{
 		Nodes: c.Nodes, Topology: c.Topology, SafeMode: c.Restraints.SafeMode, Freezes: c.Restraints.Freezes, Former: c.Former, Leaves: leaves,
-		Schema: c.Schema,
+		Schema: c.Schema, StoreOrder: c.StoreOrder,
 	}
 }
 

@@ -76,6 +76,8 @@ type Cluster struct {
 	Sizes []*v1.PoolSize
 	// The regions and stores that nodes have left.
 	Former []*storev1.FormerPlace
+	// The stores in the order in which they joined.
+	StoreOrder []string
 	// The owners of users, and the epoch of the cluster.
 	UserTables []*v1.UserTable
 	Epoch      uint64

@@ -71,14 +71,22 @@ func (p Peers) SickBeforeSilence(n *v1.Node, service string, downAfter time.Dura
 func (p Peers) Refuses(n *v1.Node, service string) bool {
 	s, t := subjectOf(n, service), p.of(n, service)
 	switch {
-	case readCertificate(s).counts() && t.valid > 0:
-		return true // no doubt is left, so one valid certificate is enough
+	case readCertificate(s).counts() && t.hasBetterCertificates(s):
+		return true // no doubt is left, so one such peer is enough
 	case !node.Live(n) || !node.Fails(s.report):
 		return false
 	case !node.WasReady(n, service):
 		return t.ready > 0 // it has no clients that could overload the others
 	}
 	return p.halfReady(t)
+}
+
+// hasBetterCertificates reports whether a ready peer has valid certificates, and fewer bad ones beside them
+// than s has. A new node has never seen an expired name valid, so it reports no fault for it. It is not
+// better than the older nodes that have the same file.
+func (t tally) hasBetterCertificates(s subject) bool {
+	bad := min(max(1, node.BadCertificatesOf(s.node, s.service).All), node.MaxCertificates)
+	return slices.ContainsFunc(t.validBeside[:bad], func(peers int) bool { return peers > 0 })
 }
 
 // FailsSince returns since when a sick service counts as failing, by the leader's clock. It is nil for

@@ -27,6 +27,8 @@ type tally struct {
 	lastDown time.Time
 	// valid and expired count the ready nodes whose certificates clients accept and refuse.
 	valid, expired int
+	// validBeside counts the valid ones again, by their number of certificates that were never valid.
+	validBeside [node.MaxCertificates + 1]int
 	// grades counts the ready nodes by subject.dependable.
 	grades byGrade
 	// failedChecks counts the sick nodes that answer. The last of them failed at lastFailure.
@@ -129,6 +131,7 @@ func (t *tally) addReady(s subject, by int) {
 	switch readCertificate(s).value {
 	case True:
 		t.valid += by
+		t.validBeside[min(node.BadCertificatesOf(s.node, s.service).NeverValid, node.MaxCertificates)] += by
 	case False:
 		t.expired += by
 	}

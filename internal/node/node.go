@@ -79,6 +79,14 @@ func Store(n *v1.Node, service string) string {
 	return ""
 }
 
+// StoreKey returns a name for a store of a node that no other store of the cluster has.
+func StoreKey(id, store string) string {
+	if store == Local {
+		return Local + "/" + id
+	}
+	return store
+}
+
 // Relays reports whether a service queues mail, and is bound to no store.
 func Relays(n *v1.Node, service string) bool {
 	claim := Claim(n, service)

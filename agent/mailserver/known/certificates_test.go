@@ -151,6 +151,12 @@ func (s site) expect(what string, validity v1.Validity, want findings) {
 				got[filepath.Base(filepath.Dir(c.GetFile()))] = slice.Map(why, (*v1.Reason).GetCode)
 			}
 		}
+		isOtherName := func(c *v1.MailCertificate) bool {
+			return c.GetValidity().Refused() && strings.Contains(c.GetFile(), "/named/")
+		}
+		if i := slices.IndexFunc(all, isOtherName); i >= 0 && validity.Accepted() && !all[i].GetNeverValid() {
+			return fmt.Errorf("members cannot tell that the service ignores %v", all[i])
+		}
 		if !maps.EqualFunc(got, want, slices.Equal) || mailcert.OfService(&v1.ServiceClaim{Endpoints: endpoints}, all) != validity {
 			return fmt.Errorf("%v", all)
 		}

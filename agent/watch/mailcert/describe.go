@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/diagnosis"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
 	v1 "roster/proto/roster/v1"
@@ -19,9 +20,6 @@ import (
 
 // selfMade is the subject of the certificate that Stalwart serves if it has loaded no other one.
 const selfMade = "rcgen self signed cert"
-
-// mostStored is how many certificates of a daemon members keep.
-const mostStored = 8
 
 const brokenChain = "its chain does not lead to an authority that this host trusts, as the one before it did; an intermediate certificate may be missing or expired"
 
@@ -159,8 +157,9 @@ func merge(verdicts []verdict) (all []*v1.MailCertificate) {
 	}
 	for i, c := range all {
 		c.Ports = slices.Compact(slices.Sorted(slices.Values(ports[i])))
+		c.NeverValid = len(c.Ports) == 0 && c.GetValidity().Refused()
 	}
-	if len(all) > mostStored {
+	if len(all) > node.MaxCertificates {
 		slices.SortStableFunc(all, func(a, b *v1.MailCertificate) int { return urgency(b) - urgency(a) })
 	}
 	return all

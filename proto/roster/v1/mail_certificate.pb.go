@@ -117,7 +117,10 @@ type MailCertificate struct {
 	ReloadDiagnosis *Diagnosis `protobuf:"bytes,13,opt,name=reload_diagnosis,json=reloadDiagnosis,proto3" json:"reload_diagnosis,omitempty"`
 	// The certificate in DER, if it signs itself, and has at most 4,096 bytes. A
 	// balancer verifies the node with it.
-	SelfSigned    []byte `protobuf:"bytes,40,opt,name=self_signed,json=selfSigned,proto3" json:"self_signed,omitempty"`
+	SelfSigned []byte `protobuf:"bytes,40,opt,name=self_signed,json=selfSigned,proto3" json:"self_signed,omitempty"`
+	// It is for an additional name that the agent has never seen valid, so it
+	// has no ports, and lowers no grade.
+	NeverValid    bool `protobuf:"varint,41,opt,name=never_valid,json=neverValid,proto3" json:"never_valid,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -250,11 +253,18 @@ func (x *MailCertificate) GetSelfSigned() []byte {
 	return nil
 }
 
+func (x *MailCertificate) GetNeverValid() bool {
+	if x != nil {
+		return x.NeverValid
+	}
+	return false
+}
+
 var File_roster_v1_mail_certificate_proto protoreflect.FileDescriptor
 
 const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\n" +
-	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xb6\x04\n" +
+	" roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xd7\x04\n" +
 	"\x0fMailCertificate\x12\x14\n" +
 	"\x05ports\x18\x01 \x03(\rR\x05ports\x12\x14\n" +
 	"\x05names\x18\x02 \x03(\tR\x05names\x129\n" +
@@ -273,7 +283,9 @@ const file_roster_v1_mail_certificate_proto_rawDesc = "" +
 	"\x11unknown_diagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\x10unknownDiagnosis\x12?\n" +
 	"\x10reload_diagnosis\x18\r \x01(\v2\x14.roster.v1.DiagnosisR\x0freloadDiagnosis\x12\x1f\n" +
 	"\vself_signed\x18( \x01(\fR\n" +
-	"selfSigned*\x99\x01\n" +
+	"selfSigned\x12\x1f\n" +
+	"\vnever_valid\x18) \x01(\bR\n" +
+	"neverValid*\x99\x01\n" +
 	"\bValidity\x12\x18\n" +
 	"\x14VALIDITY_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eVALIDITY_VALID\x10\x01\x12\x16\n" +

@@ -15,7 +15,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\x9d\x03\n\x0fMailCertificate\x12\r\n\x05ports\x18\x01 \x03(\r\x12\r\n\x05names\x18\x02 \x03(\t\x12.\n\nbegin_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tfrom_file\x18\x05 \x01(\x08\x12\x0c\n\x04\x66ile\x18\x06 \x01(\t\x12\x15\n\rfile_is_newer\x18\x07 \x01(\x08\x12\x12\n\nfile_error\x18\x08 \x01(\t\x12\x0f\n\x07unknown\x18\t \x01(\t\x12%\n\x08validity\x18\n \x01(\x0e\x32\x13.roster.v1.Validity\x12\x14\n\x0creload_error\x18\x0b \x01(\t\x12/\n\x11unknown_diagnosis\x18\x0c \x01(\x0b\x32\x14.roster.v1.Diagnosis\x12.\n\x10reload_diagnosis\x18\r \x01(\x0b\x32\x14.roster.v1.Diagnosis\x12\x13\n\x0bself_signed\x18( \x01(\x0c*\x99\x01\n\x08Validity\x12\x18\n\x14VALIDITY_UNSPECIFIED\x10\x00\x12\x12\n\x0eVALIDITY_VALID\x10\x01\x12\x16\n\x12VALIDITY_ENDS_SOON\x10\x02\x12\x1a\n\x16VALIDITY_NOT_YET_VALID\x10\x03\x12\x15\n\x11VALIDITY_UNUSABLE\x10\x04\x12\x14\n\x10VALIDITY_EXPIRED\x10\x05\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n roster/v1/mail_certificate.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xb2\x03\n\x0fMailCertificate\x12\r\n\x05ports\x18\x01 \x03(\r\x12\r\n\x05names\x18\x02 \x03(\t\x12.\n\nbegin_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tfrom_file\x18\x05 \x01(\x08\x12\x0c\n\x04\x66ile\x18\x06 \x01(\t\x12\x15\n\rfile_is_newer\x18\x07 \x01(\x08\x12\x12\n\nfile_error\x18\x08 \x01(\t\x12\x0f\n\x07unknown\x18\t \x01(\t\x12%\n\x08validity\x18\n \x01(\x0e\x32\x13.roster.v1.Validity\x12\x14\n\x0creload_error\x18\x0b \x01(\t\x12/\n\x11unknown_diagnosis\x18\x0c \x01(\x0b\x32\x14.roster.v1.Diagnosis\x12.\n\x10reload_diagnosis\x18\r \x01(\x0b\x32\x14.roster.v1.Diagnosis\x12\x13\n\x0bself_signed\x18( \x01(\x0c\x12\x13\n\x0bnever_valid\x18) \x01(\x08*\x99\x01\n\x08Validity\x12\x18\n\x14VALIDITY_UNSPECIFIED\x10\x00\x12\x12\n\x0eVALIDITY_VALID\x10\x01\x12\x16\n\x12VALIDITY_ENDS_SOON\x10\x02\x12\x1a\n\x16VALIDITY_NOT_YET_VALID\x10\x03\x12\x15\n\x11VALIDITY_UNUSABLE\x10\x04\x12\x14\n\x10VALIDITY_EXPIRED\x10\x05\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.mail_certificate_pb2', globals())
@@ -23,8 +23,8 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z\037roster/proto/roster/v1;rosterv1'
-  _VALIDITY._serialized_start=521
-  _VALIDITY._serialized_end=674
+  _VALIDITY._serialized_start=542
+  _VALIDITY._serialized_end=695
   _MAILCERTIFICATE._serialized_start=105
-  _MAILCERTIFICATE._serialized_end=518
+  _MAILCERTIFICATE._serialized_end=539
 # @@protoc_insertion_point(module_scope)

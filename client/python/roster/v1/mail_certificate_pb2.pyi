@@ -73,6 +73,7 @@ class MailCertificate(google.protobuf.message.Message):
     UNKNOWN_DIAGNOSIS_FIELD_NUMBER: builtins.int
     RELOAD_DIAGNOSIS_FIELD_NUMBER: builtins.int
     SELF_SIGNED_FIELD_NUMBER: builtins.int
+    NEVER_VALID_FIELD_NUMBER: builtins.int
     @property
     def ports(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """The ports of these endpoints, sorted."""
@@ -119,6 +120,11 @@ class MailCertificate(google.protobuf.message.Message):
     balancer verifies the node with it.
     """
 
+    never_valid: builtins.bool
+    """It is for an additional name that the agent has never seen valid, so it
+    has no ports, and lowers no grade.
+    """
+
     def __init__(self,
         *,
         ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
@@ -135,7 +141,8 @@ class MailCertificate(google.protobuf.message.Message):
         unknown_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         reload_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         self_signed: builtins.bytes = ...,
+        never_valid: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","reload_diagnosis",b"reload_diagnosis","unknown_diagnosis",b"unknown_diagnosis"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","file",b"file","file_error",b"file_error","file_is_newer",b"file_is_newer","from_file",b"from_file","names",b"names","ports",b"ports","reload_diagnosis",b"reload_diagnosis","reload_error",b"reload_error","self_signed",b"self_signed","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","validity",b"validity"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["begin_time",b"begin_time","end_time",b"end_time","file",b"file","file_error",b"file_error","file_is_newer",b"file_is_newer","from_file",b"from_file","names",b"names","never_valid",b"never_valid","ports",b"ports","reload_diagnosis",b"reload_diagnosis","reload_error",b"reload_error","self_signed",b"self_signed","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","validity",b"validity"]) -> None: ...
 global___MailCertificate = MailCertificate

@@ -44,8 +44,10 @@ type SnapshotHeader struct {
 	FormerPlaces []*FormerPlace `protobuf:"bytes,9,rep,name=former_places,json=formerPlaces,proto3" json:"former_places,omitempty"`
 	// See ConfirmZone.
 	HasSecondaries bool `protobuf:"varint,10,opt,name=has_secondaries,json=hasSecondaries,proto3" json:"has_secondaries,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The stores in the order in which they joined. A local one is `local/NODE`.
+	StoreOrder    []string `protobuf:"bytes,11,rep,name=store_order,json=storeOrder,proto3" json:"store_order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
@@ -146,6 +148,13 @@ func (x *SnapshotHeader) GetHasSecondaries() bool {
 		return x.HasSecondaries
 	}
 	return false
+}
+
+func (x *SnapshotHeader) GetStoreOrder() []string {
+	if x != nil {
+		return x.StoreOrder
+	}
+	return nil
 }
 
 // FormerPlace is a place that a node has left: a region, or the store of a
@@ -866,7 +875,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"\xdf\x03\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"\x80\x04\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -879,7 +888,9 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\fzone_version\x18\b \x01(\x04R\vzoneVersion\x12A\n" +
 	"\rformer_places\x18\t \x03(\v2\x1c.roster.store.v1.FormerPlaceR\fformerPlaces\x12'\n" +
 	"\x0fhas_secondaries\x18\n" +
-	" \x01(\bR\x0ehasSecondaries\x1a:\n" +
+	" \x01(\bR\x0ehasSecondaries\x12\x1f\n" +
+	"\vstore_order\x18\v \x03(\tR\n" +
+	"storeOrder\x1a:\n" +
 	"\fEvictedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"}\n" +
