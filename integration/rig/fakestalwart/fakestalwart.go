@@ -122,6 +122,9 @@ func (p *Process) start() error {
 	if err := p.addDefaults(); err != nil {
 		return err
 	}
+	if err := p.deleteExpiredCertificates(); err != nil {
+		return err
+	}
 	heard := p.Store.busSize()
 	c, problems, err := p.readConfig()
 	if err != nil {
