@@ -148,6 +148,11 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 		return d.local.Processes.Set(ctx, want)
 	}
 	d.local.SetWanted(want)
+	if d.control.LacksDefaultCertificate() {
+		if p := d.local.Current(ctx); p.PID != 0 {
+			d.control.SetDefaultCertificate(ctx, p)
+		}
+	}
 
 	all := maps.Clone(want)
 	d.local.OpenSharedPort(all)

@@ -20,7 +20,7 @@ import (
 // Foreign is a Stalwart whose process belongs to another driver, such as a unit or a
 // container. Foreign adds the check and the counts to that driver, and waits for deliveries
 // before a stop. If its config lists a background task, it also moves the tasks of a process that has a
-// control.StartRole. Otherwise it changes none of Stalwart's settings, so outbound SMTP is always on.
+// control.StartRole. Otherwise outbound SMTP is always on. Like Driver, it makes the only certificate the default.
 type Foreign struct {
 	inner daemon.Driver
 	d     *Driver // has no process of its own
@@ -58,6 +58,11 @@ func checkForeignTasks(services []string) error {
 
 // Set passes the set to the inner driver, and then moves the tasks. Before a stop, it waits for deliveries.
 func (f *Foreign) Set(ctx context.Context, want daemon.Set) error {
+	if f.d.control.LacksDefaultCertificate() && want[daemon.Idle] != daemon.Open {
+		if p, runs := f.process(ctx); runs {
+			f.d.control.SetDefaultCertificate(ctx, p)
+		}
+	}
 	// A change of the tasks must not restart the process.
 	all := maps.Clone(want)
 	maps.DeleteFunc(all, func(name string, _ daemon.Mode) bool { return local.IsBackground(name) && f.d.local.Serves(name) })

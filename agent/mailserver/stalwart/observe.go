@@ -68,6 +68,7 @@ func (d *Driver) observeProcess(ctx context.Context, p local.Process, o *daemon.
 		d.control.ObserveTasks(within, p, o)
 	}
 	d.control.AddRisks(within, p, o)
+	d.control.ObserveDefaultCertificate(within, p, o)
 	if o.Queued == nil {
 		if n, unknown := d.local.API(p).Count(within, registry.QueuedMessage, nil); unknown == nil {
 			o.Queued = &n

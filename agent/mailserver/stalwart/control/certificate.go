@@ -6,7 +6,7 @@ import (
 	"roster/agent/mailserver/stalwart/registry"
 )
 
-// errNoCertificate keeps the last known files: Stalwart 0.16 deletes the setting of a file that has expired.
+// errNoCertificate keeps the last known files: Stalwart 0.16 may delete the setting of a file that has expired.
 var errNoCertificate = errors.New("Stalwart has no default certificate")
 
 // CertificateFiles returns the files of the default certificate. They are empty if the database has it.

@@ -33,6 +33,8 @@ type Control struct {
 	entry     ownEntry
 	extras    []extra
 	lookups   occasional[error]
+
+	certificate defaultCertificate
 	// shardTotal is the number of shards for push in Stalwart's settings when they were last read, or 0.
 	shardTotal atomic.Uint32
 	// inheritsRecovery is as in LoginFile.
@@ -69,6 +71,7 @@ func (ctl *Control) Close() error {
 	ctl.renewals.close()
 	ctl.verified.close()
 	ctl.overdue.close()
+	ctl.certificate.isMissing.close()
 	return ctl.closeExtras()
 }
 
