@@ -53,7 +53,7 @@ func TestCertificatesOfStalwartExpireAndAreRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	site := renewal.Site{Cluster: s.Cluster, First: nodes[0], Second: nodes[1], Spare: nodes[2], Daemons: []string{"stalwart"}, Idle: idle}
-	// A reload would reach the node with the expired file, which would delete the setting for all.
+	// A reload would reach the node with the expired file, which would then serve no valid certificate.
 	site.Expired = func() {
 		testcert.New(2 * testcert.Month).Write(nodes[1].Dir)
 		site.Says("degraded", reasons.MailCertificateOld, nodes[1].ID)
@@ -63,6 +63,7 @@ func TestCertificatesOfStalwartExpireAndAreRenewed(t *testing.T) {
 			}
 			return nil
 		})
+		site.Says("degraded", reasons.MailCertificateOld, nodes[1].ID) // the renewed file is still not loaded
 	}
 	site.Run(t)
 }

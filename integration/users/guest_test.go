@@ -147,7 +147,7 @@ func (s *fixture) addGuests(root, format string) (guests []*guest, power *powerS
 	must(s.t, err)
 	for i := range 3 {
 		g := s.bootGuest(root, s.nextName(), 11+i)
-		g.sh("mkdir -p /usr/lib/modprobe.d; cat >/usr/lib/modprobe.d/roster.conf <<'END'\n" + string(packaged) + "END")
+		g.write("/usr/lib/modprobe.d/roster.conf", string(packaged))
 		g.atBoot("modprobe nfsv4; mount -t nfs4 -o vers=4.1 " + server.address + ":/ " + mailRoot)
 		g.sh("grep -qx 992 /proc/sys/sunrpc/max_resvport")
 		s.configure(g.host, format)
