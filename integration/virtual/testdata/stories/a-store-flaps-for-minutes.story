@@ -28,7 +28,7 @@ host mail-1 region=a zone=a1
 601s lose-store mail-1 for=17s
 626s lose-store mail-1 for=17s
 651s lose-store mail-1 for=17s
-690s idle mail-1 for=1s
+760s idle mail-1 for=1s
 expect incidents 1
 expect recovery 26
 -- t1 --

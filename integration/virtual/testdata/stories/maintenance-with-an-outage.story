@@ -4,9 +4,9 @@ host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 host mail-3 region=a zone=z3 store=b
 1s maintain mail-2 mail-3 max=2 bake=2s deadline=30s takes=40s how=allow-stop
-expect always command mail-3 from=85s until=102s
-expect always reason USERS_WITHOUT_NODE mail-3 from=80s until=105s
-expect never status * planned from=80s until=105s
+expect always command mail-3 from=92s until=115s
+expect always reason USERS_WITHOUT_NODE mail-3 from=90s until=115s
+expect never status * planned from=90s until=115s
 -- t1 --
 name: t1
 pools:

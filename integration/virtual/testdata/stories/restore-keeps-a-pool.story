@@ -6,11 +6,11 @@ host mail-3 region=a zone=z3
 host mail-4 region=a zone=z4
 host mail-5 region=a zone=z5
 host mail-6 region=a zone=z6
-1s restore after=25s
-2s load total=500 for=45s
-expect event node.confirmed from=26s
-expect always working imap 5 from=25s until=50s
-expect always size read 5 from=38s until=50s
+1s restore after=30s
+2s load total=500 for=50s
+expect event node.confirmed from=31s
+expect always working imap 5 from=30s until=55s
+expect always size read 5 from=43s until=55s
 -- t1 --
 name: t1
 pools:
