@@ -36,7 +36,7 @@ func (d *draft) putUserTable(c *storev1.PutUserTable) *storev1.Result {
 	}
 	fences := after.GetFence() != nil && before.GetFence() == nil
 	if before.GetVersion() != c.GetExpectedVersion() || after.GetEpoch() != d.cluster.GetEpoch() ||
-		fences && fence.Bar(d.safeMode, d.freezes.list(), d.nodes.get(after.GetFence().GetNode()), d.now()) != nil {
+		fences && fence.Bar(d.rules(), d.safeMode, d.freezes.list(), d.nodes.get(after.GetFence().GetNode()), d.now()) != nil {
 		return refused(codeAborted, reasons.ChangedWhilePlanning)
 	}
 	if fences {

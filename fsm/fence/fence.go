@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/freeze"
+	"roster/fsm/schema"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -75,9 +76,9 @@ func Answers(h *v1.UserHost, nodes []*v1.Node) (answers, tested bool) {
 }
 
 // Bar returns why the host of a node must not be fenced now, or nil. Safe mode bars that only if silent
-// hosts have caused it, since the fault may then be in the network.
-func Bar(mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
-	if mode.GetCausedByChecks() {
+// hosts have caused it, since the fault may then be in the network. That ends after safe_mode_max.
+func Bar(rules schema.Number, mode *v1.SafeMode, freezes []*v1.Freeze, n *v1.Node, now time.Time) *v1.Reason {
+	if mode.GetCausedByChecks() || mode.GetSlow() && rules.Since(schema.Sixth) {
 		mode = nil
 	}
 	return Restraint(mode, freezes, n, now)

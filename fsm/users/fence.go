@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"roster/fsm/fence"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -113,7 +114,7 @@ func (t *table) forbidsFence(h *host, f Fencing) *v1.Reason {
 	case h.node.GetHostFreeze() != "":
 		return reasons.New(reasons.NodeFrozenByHost, "node", h.GetNode())
 	}
-	if why := fence.Bar(t.c.SafeMode, t.c.Freezes, h.node, t.c.Now); why != nil {
+	if why := fence.Bar(schema.Number(t.c.Schema), t.c.SafeMode, t.c.Freezes, h.node, t.c.Now); why != nil {
 		return why
 	}
 	return f.NeededForQuorum(h.node)

@@ -5,6 +5,7 @@ import (
 
 	"roster/fsm/eligible"
 	"roster/fsm/fence"
+	"roster/fsm/schema"
 	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -56,11 +57,7 @@ func (t *table) holds(h *host) *v1.Reason {
 	if code := eligible.AgentBlocks(h.node); code != eligible.Yes {
 		return eligible.NodeReason(code, h.node)
 	}
-	mode := t.c.SafeMode
-	if mode.GetSlow() { // safe_mode_max has passed
-		mode = nil
-	}
-	return fence.Bar(mode, t.c.Freezes, h.node, t.c.Now)
+	return fence.Bar(schema.Sixth, t.c.SafeMode, t.c.Freezes, h.node, t.c.Now)
 }
 
 // givesUp reports whether a host is so sick that all its groups move at once. That is when the

@@ -140,6 +140,9 @@ func (c *checker) dovecots() {
 	)
 	var fenced []string
 	safeMode := c.silentSafeModeSince()
+	if !c.holdsNow(c.withinSafeModeMax()) {
+		safeMode = time.Time{}
+	}
 	for _, node := range sortedKeys(c.look.Hosts) {
 		is, was := c.look.Hosts[node].Dovecot, c.before.Hosts[node].Dovecot
 		if was.Grouped && !is.Grouped && is.Answers && !c.turnedOff && !slices.Contains(c.replaced, node) {
@@ -158,7 +161,7 @@ func (c *checker) dovecots() {
 		fenced = append(fenced, node)
 		for _, since := range forbidden {
 			if !since.IsZero() && !c.excused(ground{RecentFault, since}, c.wrongClock) {
-				c.breaks(RuleUsers, "fence-goes-on", "%s is fenced in a safe mode for silent hosts, under a freeze, or although it answers", node)
+				c.breaks(RuleUsers, "fence-goes-on", "%s is fenced before safe_mode_max in a safe mode for silent hosts, under a freeze, or although it answers", node)
 			}
 		}
 	}
