@@ -94,6 +94,7 @@ func (d *draft) changeNodeState(before *v1.Node, c *storev1.NodeStateChange, kin
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
+	after.MissedHeartbeats = d.since(schema.Sixth) && c.GetReason().GetCode() == reasons.HeartbeatsMissed
 	why := boundReason(c.GetReason())
 	if mail := node.Stranded(after); mail != nil && d.since(schema.Second) {
 		why = reasons.With(mail, why)

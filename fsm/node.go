@@ -88,7 +88,7 @@ func (d *draft) markUp(n *v1.Node) {
 			effect.Returned(n, d.now())
 		}
 	}
-	n.State, n.StateChangeTime = v1.NodeState_NODE_STATE_UP, d.env.GetTime()
+	n.State, n.StateChangeTime, n.MissedHeartbeats = v1.NodeState_NODE_STATE_UP, d.env.GetTime(), false
 }
 
 // removeNode deletes a node's record. Its agent is refused from now on, but the

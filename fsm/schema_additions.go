@@ -180,6 +180,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.TopologyRevision.schema":       {schema: schema.Sixth},
 
 	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},
+	"roster.v1.Node.missed_heartbeats":           {schema: schema.Sixth},
 	"roster.v1.MailCertificate.never_valid":      {schema: schema.Sixth},
 }
 

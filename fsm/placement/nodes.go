@@ -35,6 +35,7 @@ type serviceFacts struct {
 	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
 	worse    uint8    // by how many grades its outlook is worse than good
 	expired  bool     // the service is assigned, and has been lost for replace_after
+	inOutage bool     // see markOutages
 }
 
 // presence is the wanted state of a service on a node.
@@ -77,6 +78,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		c.readHealth(&nodes[i], senders)
 	}
 	c.keepSlotsInSharedFaults(nodes)
+	c.markOutages(nodes)
 	return nodes, nil
 }
 
@@ -180,7 +182,7 @@ func (c *cluster) needsRepair(n *nodeFacts, s int) bool {
 }
 
 // hasLost reports whether a node is down, or a service fails there.
-func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] }
+func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] || n.services[s].inOutage }
 
 // capacity returns the capacity of a node, or the default if its record has none.
 func capacity(n *v1.Node) uint32 { return cmp.Or(n.GetCapacity(), 100) }

@@ -80,9 +80,11 @@ func (c *cluster) lossReason(i int, services []int, args ...string) *v1.Reason {
 		return reasons.New(reasons.NodeDown, append(args, "node", n.GetId())...)
 	case n.drained:
 		return reasons.New(reasons.NodeDrained, "node", n.GetId())
+	case n.GetMissedHeartbeats():
+		return reasons.New(reasons.NodeSuspect, "node", n.GetId())
 	}
 	for _, s := range services {
-		if n.host.Fails[s] {
+		if n.hasLost(s) {
 			return reasons.New(reasons.ServiceNotReady, append(args, "service", c.services[s].GetName(), "node", n.GetId())...)
 		}
 	}

@@ -88,5 +88,5 @@ func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
 func (s *standIns) keepsClientsWaiting(x standIn) bool {
 	n, d := s.nodes[x.node].Node, &s.floors[x.service]
 	hasNoNode := func(at int) bool { return d.all[at].ready == 0 }
-	return health.StartIsInDoubt(n, d.service, s.top.GetPolicy(), s.now) && slices.ContainsFunc(d.of(n), hasNoNode)
+	return health.StartIsInDoubt(n, d.service, s.now) && slices.ContainsFunc(d.of(n), hasNoNode)
 }

@@ -41,10 +41,10 @@ func TestAFailingStandInStaysUntilAnotherHasWorkedForAWhile(t *testing.T) {
 	const both = "node-2: webdav for files; node-3: webdav for files"
 	w := withoutItsOnlyNode(t, "mail")
 	w.step()
+	w.expectStandIns("one starts", "node-2: webdav for files")
 	w.report(w.node("node-2"), "webdav", v1.ServiceState_SERVICE_STATE_FAILING)
-	w.pass(9 * time.Second)
-	w.expectStandIns("before down_after", "node-2: webdav for files")
-	w.pass(time.Second)
+	w.expectStandIns("its start has just failed", both)
+	w.pass(10 * time.Second)
 	w.expectStandIns("after down_after", both)
 	w.step()
 	w.failStart("node-3")

@@ -108,6 +108,8 @@ func (l *losses) incomplete(k int) *v1.Reason {
 		switch {
 		case n.down:
 			return reasons.New(reasons.NodeDown, "node", n.GetId())
+		case n.GetMissedHeartbeats():
+			return reasons.New(reasons.NodeSuspect, "node", n.GetId())
 		case !health.StableAfterReturn(n.Node, policy, l.now):
 			return CameBack(n.Node, policy)
 		}

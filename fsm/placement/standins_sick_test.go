@@ -31,7 +31,7 @@ func (w *world) expectStandIns(when, want string) {
 func TestTheStandInForASickMemberIsTheSameAfterItsDrainEnds(t *testing.T) {
 	w := newWorld(t, topologyOf(where(count("files", 1, "webdav"), "id", "node-1")), plainNodes(3))
 	w.failCheck("node-1")
-	w.expectStandIns("no other node has the service", "")
+	w.expectStandIns("no other node has the service", "node-2: webdav for files")
 	w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_DRAINING)
 	w.expectStandIns("node-3 drains", "node-3: webdav for files")
 	w.assignWebDAV("node-3", "files", v1.Wanted_WANTED_SERVING)
@@ -69,7 +69,7 @@ func TestTheStandInForASickMemberReachesItsStore(t *testing.T) {
 	w.floors["webdav"] = 2
 	w.failCheck("node-1")
 	w.assignWebDAV("node-3", "old", v1.Wanted_WANTED_DRAINING)
-	w.expectStandIns("a node of the other store drains", "")
+	w.expectStandIns("a node of the other store drains", "node-4: webdav for a")
 	w.assignWebDAV("node-4", "old", v1.Wanted_WANTED_DRAINING)
 	w.expectStandIns("a node of its store drains", "node-4: webdav for a")
 }

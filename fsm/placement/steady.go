@@ -23,10 +23,12 @@ func storesLocally(n *v1.Node) bool {
 		slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetStorage() == node.Local })
 }
 
-// Troubled reports whether a node is down, has lost a service, is in retry backoff, or stands in.
+// Troubled reports whether a node is down, may have lost a service, is in retry backoff, or stands in.
 func Troubled(n *v1.Node, policy *v1.Policy, now time.Time) bool {
 	return !node.Live(n) ||
-		slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool { return a.GetStandIn() || health.LostLive(n, a, policy, now) }) ||
+		slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+			return a.GetStandIn() || health.LostLive(n, a, policy, now) || health.MayHaveFailed(n, a.GetService())
+		}) ||
 		slices.ContainsFunc(n.GetBackoffs(), func(b *v1.Backoff) bool {
 			_, barred := health.BackoffUntil(n, b.GetService(), now)
 			return barred

@@ -184,8 +184,9 @@ func (c *cluster) checkRestraints(v View, step Step) {
 		for _, p := range c.parts {
 			restores = restores || p.Service == m.Service && liesIn(n, p.Where) && coming[floor.KeyOf(p)] < floors[floor.KeyOf(p)]
 		}
-		if mode := v.Restraints.SafeMode; mode != nil && !mode.Slow && (!begins || !restores) {
-			c.t.Fatalf("%v: it restores no floor, and Roster is in safe mode: %s has %d, its floor is %d", m, m.Service, coming[m.Service], floors[m.Service])
+		addsCapacity := m.Cause == v1.Cause_CAUSE_REPAIR
+		if mode := v.Restraints.SafeMode; mode != nil && !mode.Slow && (!begins || !restores && !addsCapacity) {
+			c.t.Fatalf("%v: it restores no floor and replaces no node, and Roster is in safe mode: %s has %d, its floor is %d", m, m.Service, coming[m.Service], floors[m.Service])
 		}
 		if begins {
 			c.expectReady(coming, n, m.Service)

@@ -79,7 +79,8 @@ func (f *facts) servicesOnTrial() map[string]bool {
 	old, onTrial := topology.Placed(before), map[string]bool{}
 	for _, t := range f.tasks {
 		if !slices.Contains(old, t.service) {
-			onTrial[t.service] = onTrial[t.service] || t.host.live && f.fails(t) && !slices.Contains(canary.GetNodes(), t.host.GetId())
+			hasFailed := f.fails(t) || health.StartIsInDoubt(t.host.Node, t.service, f.Now)
+			onTrial[t.service] = onTrial[t.service] || t.host.live && hasFailed && !slices.Contains(canary.GetNodes(), t.host.GetId())
 		}
 	}
 	return onTrial

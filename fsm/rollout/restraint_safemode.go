@@ -5,35 +5,28 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// inSafeMode holds back moves that restore no floor. After safe_mode_max, it also allows
-// repairs, in each pool on one node at a time.
-func inSafeMode(w *wave) rule[move] {
+// inSafeMode holds back all moves but the starts that clients need. After safe_mode_max, it allows all repairs.
+func inSafeMode(w *wave, m move) *refusal {
 	mode := w.Restraints.SafeMode
-	if mode == nil {
-		return rule[move]{}
+	isLateRepair := mode.GetSlow() && m.GetCause() == v1.Cause_CAUSE_REPAIR
+	if mode == nil || m.holdsDrain != nil || isLateRepair || w.clientsNeed(m) {
+		return nil
 	}
-	repairing := nodeSets{} // by pool
-	for _, t := range w.tasks {
-		if w.repairs(t) {
-			repairing.add(t.assignment.GetPool(), t.host.GetId())
-		}
+	return &refusal{why: reasons.With(reasons.New(reasons.SafeModeHolds), mode.GetReason()), temporary: true}
+}
+
+// clientsNeed reports whether a move is a start for a floor, or one that adds missing capacity and takes nothing
+// away. While all nodes of a store are sick, the store itself may be down. Only the floor then gets a start.
+func (w *wave) clientsNeed(m move) bool {
+	if m.kind != v1.Action_ACTION_START && m.kind != v1.Action_ACTION_UNDRAIN {
+		return false
 	}
-	return rule[move]{
-		check: func(m move) *refusal {
-			switch nodes := repairing[m.GetPool()]; {
-			case m.holdsDrain != nil:
-			case (m.kind == v1.Action_ACTION_START || m.kind == v1.Action_ACTION_UNDRAIN) && w.floorNeeds(m.task):
-			case !mode.GetSlow() || m.GetCause() != v1.Cause_CAUSE_REPAIR:
-				return &refusal{why: reasons.With(reasons.New(reasons.SafeModeHolds), mode.GetReason()), temporary: true}
-			case len(nodes) > 0 && !nodes[m.GetNode()]:
-				return &refusal{why: reasons.New(reasons.SafeModeOneNode, "pool", m.GetPool()), temporary: true}
-			}
-			return nil
-		},
-		observe: func(m move, o outcome) {
-			if o == added && m.GetCause() == v1.Cause_CAUSE_REPAIR {
-				repairing.add(m.GetPool(), m.GetNode())
-			}
-		},
+	if w.floorNeeds(m.task) {
+		return true
 	}
+	n, service := m.task.host.Node, m.task.service
+	addsCapacity := m.GetCause() == v1.Cause_CAUSE_REPAIR || w.scales(m.task.pool)
+	takesAway := m.endsSessions || len(m.losses) > 0
+	allSick := w.peers().AnyListens(n, service) && !w.peers().AnyReady(n, service)
+	return addsCapacity && !takesAway && !allSick
 }

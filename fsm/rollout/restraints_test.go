@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm/freeze"
+	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -141,7 +142,7 @@ func TestWhatItsHostNeverStopsIsNeitherDrainedNorStoppedNorRestarted(t *testing.
 	mustHold(t, func() Step { return Next(c.viewOf(withStandIn)) }(), "start imap node-3", "SERVICE_NEVER_STOPPED node=node-3 service=jmap")
 }
 
-func TestSafeModeOnlyRestoresFloors(t *testing.T) {
+func TestSafeModeOnlyStartsWhatClientsNeed(t *testing.T) {
 	c := pairOf(t)
 	c.restraints.SafeMode = safeMode(false)
 	// imap is ready on two nodes, which is its floor. So no service starts or stops,
@@ -151,30 +152,30 @@ func TestSafeModeOnlyRestoresFloors(t *testing.T) {
 	mustHold(t, c.stepToward(targetOf("mail: node-1", "web: node-3"), ""), "drain imap node-2", "SAFE_MODE_HOLDS")
 	c.adopt(withFloor(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap")), "imap", 2))
 	c.fail("node-1")
-	// One ready node is missing, so one service starts, and no more.
-	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4")
-	step := c.stepToward(two, "start imap node-3")
-	mustHold(t, step, "start imap node-4", "SAFE_MODE_HOLDS")
-	mustHold(t, c.stepToward(two, ""), "start imap node-4", "SAFE_MODE_HOLDS")
+	c.stepToward(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3"), "start imap node-3")
 }
 
-func TestAfterSafeModeMaxEachPoolIsRepairedOneNodeAtATime(t *testing.T) {
-	c := pairOf(t)
-	c.adopt(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap"))) // two nodes are ready for imap, so its floor of 1 holds after a failure
-	c.fail("node-1")
-	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4", "jmap for web: node-2")
-	c.restraints.SafeMode = safeMode(false)
-	mustHold(t, c.stepToward(two, ""), "start jmap node-2, start imap node-3, start imap node-4", "SAFE_MODE_HOLDS")
+func TestInSafeModeASpareStartsUnlessAllNodesOfItsStoreAreSick(t *testing.T) {
+	lostOne := func() *cluster {
+		c := pairOf(t)
+		c.adopt(topologyOf(count("mail", 2, "imap"), count("web", 1, "jmap"))) // its floor of 1 holds after a failure
+		c.fail("node-1")
+		c.restraints.SafeMode = safeMode(false)
+		return c
+	}
+	two := targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "imap for mail: node-4")
+	c := lostOne()
+	c.stepToward(two, "start imap node-3, start imap node-4")
+	c.finish()
+	// Moves that are not repairs wait until safe mode ends, also after safe_mode_max.
+	c.restraints.SafeMode, c.noFailures, c.now = safeMode(true), false, c.now.Add(time.Minute)
+	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3"), ""), "drain imap node-4", "SAFE_MODE_HOLDS")
+
+	c = lostOne()
+	node.Report(c.node("node-2"), "imap").CheckFailed = true
+	mustHold(t, c.stepToward(two, "start imap node-3"), "start imap node-4", "SAFE_MODE_HOLDS")
 	c.restraints.SafeMode = safeMode(true)
-	mustHold(t, c.stepToward(two, "start jmap node-2, start imap node-3"), "start imap node-4", "SAFE_MODE_ONE_NODE pool=mail")
-	mustHold(t, c.stepToward(two, ""), "start imap node-4", "SAFE_MODE_ONE_NODE")
-	c.finish()
 	c.stepToward(two, "start imap node-4")
-	c.finish()
-	// Moves that are not repairs wait until safe mode ends.
-	c.noFailures = false
-	c.now = c.now.Add(time.Minute)
-	mustHold(t, c.stepToward(targetOf("mail: node-1 node-2", "web: node-3", "imap for mail: node-3", "jmap for web: node-2"), ""), "drain imap node-4", "SAFE_MODE_HOLDS")
 }
 
 func TestReasonsComeInTheirOrder(t *testing.T) {
@@ -199,8 +200,9 @@ func TestReasonsComeInTheirOrder(t *testing.T) {
 	r.Freezes = []*v1.Freeze{freezeOf("all", noon)} // the freeze has just expired
 	ask("NODE_OBSERVES")
 	n.Mode = v1.AgentMode_AGENT_MODE_ACT
+	m.Cause = v1.Cause_CAUSE_REBALANCE
 	ask("SAFE_MODE_HOLDS")
-	r.SafeMode = nil
+	r.SafeMode, m.Cause = nil, repair
 	ask("POLICY_NEEDS_APPROVAL policy=repair")
 	policy.Repair = v1.Automation_AUTOMATION_OFF
 	ask("POLICY_OFF policy=repair")

@@ -28,7 +28,7 @@ var restraints = []func(*wave) rule[move]{
 	stateless(otherCause),
 	stateless(frozen),
 	stateless(forbiddenByNode),
-	inSafeMode,
+	stateless(inSafeMode),
 	stateless(paused),
 	canaryFirst,
 	notApproved,

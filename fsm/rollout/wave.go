@@ -41,7 +41,7 @@ func newWave(f *facts) *wave {
 	}
 	for _, t := range f.tasks {
 		switch {
-		case t.phase == starting && !health.StartIsInDoubt(t.host.Node, t.service, f.policy, f.Now):
+		case t.phase == starting && !health.StartIsInDoubt(t.host.Node, t.service, f.Now):
 			w.countStart(t)
 		case t.phase == ready && !t.host.heard:
 			// This node may have failed. Do not count it when other nodes want to stop.

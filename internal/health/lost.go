@@ -56,6 +56,16 @@ func failureAndLimit(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.T
 	return since, min(limit, began.Sub(since)+policy.GetDownAfter().AsDuration()), true
 }
 
+// MayHaveFailed reports whether a service had clients on a live node, and they probably fail now: it is sick, it
+// does not answer, or the node's heartbeats are missing. A restart does not count, since a spare is no quicker.
+func MayHaveFailed(n *v1.Node, service string) bool {
+	a, r := node.Assignment(n, service), node.Report(n, service)
+	if !node.Live(n) || a.GetWanted() != v1.Wanted_WANTED_SERVING || !node.WasReady(n, service) || node.Claim(n, service).GetTask() {
+		return false
+	}
+	return n.GetMissedHeartbeats() || node.Fails(r)
+}
+
 // StableAfterReturn reports whether a node that came back from being down is stable enough to get
 // its services back. It must stay up for return_after. That time doubles with each
 // recent return, up to an hour.

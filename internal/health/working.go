@@ -40,16 +40,13 @@ func ReadySince(r *v1.ServiceReport) time.Time {
 // slowStart is how long clients without a node wait for one start. Most daemons need a few seconds.
 const slowStart = 30 * time.Second
 
-// StartIsInDoubt reports whether a service has not been ready since it was assigned, and that was long ago. It
-// may still become ready, but clients that have no node must not rely on it alone.
-func StartIsInDoubt(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
+// StartIsInDoubt reports whether a service has not been ready since it was assigned, and has failed or taken long.
+// It may still become ready, but clients that have no node must not rely on it alone.
+func StartIsInDoubt(n *v1.Node, service string, now time.Time) bool {
 	a := node.Assignment(n, service)
 	neverReady := a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.WasReady(n, service)
-	limit := slowStart
-	if node.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_FAILING {
-		limit = min(limit, policy.GetDownAfter().AsDuration()) // each attempt has its own report, so their times do not add up
-	}
-	return neverReady && now.Sub(a.GetChangeTime().AsTime()) >= limit
+	hasFailed := node.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_FAILING
+	return neverReady && (hasFailed || now.Sub(a.GetChangeTime().AsTime()) >= slowStart)
 }
 
 // AnswersSick reports whether a service answers, and only its check fails.

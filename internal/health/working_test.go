@@ -4,23 +4,20 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/health"
 	v1 "roster/proto/roster/v1"
 )
 
-func TestAStartWhoseAttemptsFailIsInDoubtAfterDownAfter(t *testing.T) {
+func TestAStartWhoseAttemptsFailIsInDoubtAtOnce(t *testing.T) {
 	assigned := time.Unix(1_900_000_000, 0)
-	policy := &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}
 	for _, c := range []struct {
 		state v1.ServiceState
 		after time.Duration
 		want  bool
 	}{
-		{v1.ServiceState_SERVICE_STATE_FAILING, 9 * time.Second, false},
-		{v1.ServiceState_SERVICE_STATE_FAILING, 10 * time.Second, true},
+		{v1.ServiceState_SERVICE_STATE_FAILING, time.Second, true},
 		{v1.ServiceState_SERVICE_STATE_STARTING, 29 * time.Second, false},
 		{v1.ServiceState_SERVICE_STATE_STARTING, 30 * time.Second, true},
 	} {
@@ -30,7 +27,7 @@ func TestAStartWhoseAttemptsFailIsInDoubtAfterDownAfter(t *testing.T) {
 			// The report of the latest attempt is new.
 			Reports: []*v1.ServiceReport{{Service: "imap", State: c.state, ChangeTime: timestamppb.New(now)}},
 		}
-		if got := health.StartIsInDoubt(n, "imap", policy, now); got != c.want {
+		if got := health.StartIsInDoubt(n, "imap", now); got != c.want {
 			t.Errorf("%v after %v: StartIsInDoubt returned %t", c.state, c.after, got)
 		}
 	}

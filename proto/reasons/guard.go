@@ -16,9 +16,9 @@ var guardTexts = map[string]string{
 	FreezeEnded:       `{{.scope}} is no longer frozen`,
 	FreezeEndedEarly:  `an operator ended the freeze early; it would have lasted until {{.until}}`,
 	FreezeExpired:     `the freeze has expired`,
-	SafeModeEntered:   `Roster entered safe mode: it now repairs only services that are below their floor`,
-	SafeModeRepairs:   `safe mode has lasted longer than safe_mode_max, so Roster now also repairs one node of each pool at a time`,
-	SafeModeRestricts: `safe mode is strict again: Roster repairs only services that are below their floor`,
+	SafeModeEntered:   `Roster entered safe mode: it now only starts spares and restores floors`,
+	SafeModeRepairs:   `safe mode has lasted longer than safe_mode_max, so Roster now also gives the slots of failed nodes away`,
+	SafeModeRestricts: `safe mode is strict again: Roster only starts spares and restores floors`,
 	SafeModeExited:    `Roster left safe mode`,
 	SafeModePrevented: `Roster does not enter safe mode until {{.until}}`,
 }

@@ -101,7 +101,7 @@ var statusTexts = map[string]string{
 	SafeModeSilent:  `{{.silent}} of {{plural .registered "node"}} {{if eq .silent "1"}}is{{else}}are{{end}} down: {{list .nodes}}`,
 	SafeModeFailing: `{{.failing}} of {{plural .registered "node"}} {{if eq .failing "1"}}is{{else}}are{{end}} sick: {{list .nodes}}`,
 	SafeModeEnds:    `safe mode ends when less than {{.percent}}% of the nodes are down or sick, or when only one whole zone or region is down`,
-	SafeModeLimits:  `in safe mode, Roster repairs {{if .until}}only {{end}}services that are below their floor{{if .until}}; from {{.until}}` + inLeft + ` it also replaces{{else}}, and replaces{{end}} one failed node of each pool at a time`,
+	SafeModeLimits:  `in safe mode, Roster {{if .until}}only {{end}}starts spares and restores floors{{if .until}}; from {{.until}}` + inLeft + ` it also gives{{else}}, and gives{{end}} the slots of failed nodes away`,
 
 	NoLeader: `the members have no leader, so nothing can be changed or repaired; nodes keep serving` +
 		`{{if .users}}; do not reboot a node, because its users would stay offline until there is a leader{{end}}`,

@@ -134,8 +134,8 @@ func (l *Loop) logSafeMode(before *v1.SafeMode, change *storev1.SafeModeChange) 
 	case after == nil:
 		l.cfg.Logger.Warn("left safe mode", "reason", reasons.Text(change.GetReason()))
 	case before == nil:
-		l.cfg.Logger.Warn("entered safe mode: only floors are restored", "reason", reasons.Text(after.GetReason()))
+		l.cfg.Logger.Warn("entered safe mode: only spares start, and floors are restored", "reason", reasons.Text(after.GetReason()))
 	case after.GetSlow() && !before.GetSlow():
-		l.cfg.Logger.Warn("in safe mode for safe_mode_max: one node of each pool is repaired at a time", "reason", reasons.Text(after.GetReason()))
+		l.cfg.Logger.Warn("in safe mode for safe_mode_max: all repairs are made again", "reason", reasons.Text(after.GetReason()))
 	}
 }

@@ -109,7 +109,7 @@ func timeKey(nodes []*v1.Node, policy *v1.Policy, now time.Time) string {
 		for _, a := range n.GetAssignments() {
 			add(health.Lost(n, a.GetService(), policy, now))
 			add(node.SlotGone(n, []string{a.GetService()}, policy, now))
-			add(health.StartIsInDoubt(n, a.GetService(), policy, now))
+			add(health.StartIsInDoubt(n, a.GetService(), now))
 			add(servedLongEnough(n, a.GetService(), policy, now))
 		}
 		for _, t := range n.GetBackoffs() {

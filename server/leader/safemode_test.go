@@ -68,7 +68,7 @@ func TestSafeModeBeginsInThePassThatMarksNodesDown(t *testing.T) {
 
 // The last heartbeats of nodes that are cut off together are up to an interval apart.
 // With the shortest down_after, the first are down when the last are not silent yet.
-func TestNodesThatAreCutOffTogetherDoNotStandInForEachOther(t *testing.T) {
+func TestNodesThatAreCutOffTogetherLoseNothing(t *testing.T) {
 	const file = `
 name: fast
 pools:
@@ -83,13 +83,13 @@ policy: {down_after: 6s}
 		w.run(2600 * time.Millisecond) // an interval, and some delay
 		w.cut(all[len(all)-1])
 		w.run(time.Minute)
-		if len(w.history) != moves {
-			t.Errorf("moved:\n%s", formatMoves(w.history[moves:]))
+		if starts := w.count(moves, v1.Action_ACTION_START, nil); len(w.history) != moves+starts || !w.inSafeMode() {
+			t.Errorf("safe mode: %t; moves:\n%s", w.inSafeMode(), formatMoves(w.history[moves:]))
 		}
 	})
 }
 
-func TestInSafeModeOnlyFloorsAreRestoredUntilTheNodesAreHeard(t *testing.T) {
+func TestInSafeModeOnlyStandInsStartUntilTheNodesAreHeard(t *testing.T) {
 	inEachLead(t, spare, func(w *world, change func()) {
 		silent := []string{"node-1", "node-2", "node-4", "node-7"}
 		moves := len(w.history)
@@ -98,12 +98,12 @@ func TestInSafeModeOnlyFloorsAreRestoredUntilTheNodesAreHeard(t *testing.T) {
 		change()
 		w.run(5 * time.Minute)
 		for _, h := range w.history[moves:] {
-			if m := h.move; m.GetAction() != v1.Action_ACTION_START || m.GetCause() != v1.Cause_CAUSE_REPAIR {
+			if m := h.move; m.GetAction() != v1.Action_ACTION_START || !m.GetStandIn() {
 				t.Errorf("in safe mode: %s", formatMoves([]timedMove{h}))
 			}
 		}
-		if n := w.count(moves, v1.Action_ACTION_START, nil); n > 2 {
-			t.Errorf("%d starts in safe mode; the floors lack less\n%s", n, formatMoves(w.history[moves:]))
+		if n := w.count(moves, v1.Action_ACTION_START, nil); n != 4 {
+			t.Errorf("%d starts in safe mode; the three spares have room for 4 services\n%s", n, formatMoves(w.history[moves:]))
 		}
 		mode := w.Machine.State().SafeMode()
 		if mode.GetSilentNodeCount() != 4 || mode.GetRegisteredNodeCount() != 10 || reasons.Text(mode.GetReason()) == "" {
@@ -126,7 +126,7 @@ func TestInSafeModeOnlyFloorsAreRestoredUntilTheNodesAreHeard(t *testing.T) {
 	})
 }
 
-func TestAfterSafeModeMaxRepairsGoOnSlowly(t *testing.T) {
+func TestAfterSafeModeMaxRepairsGoOn(t *testing.T) {
 	inEachLead(t, spare, func(w *world, change func()) {
 		w.cut("node-1", "node-2", "node-4", "node-5", "node-7")
 		w.must("safe mode begins", time.Minute, w.inSafeMode)

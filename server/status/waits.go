@@ -51,7 +51,7 @@ func restraintsIn(held *v1.Reason) (all []problems.Key) {
 			all = append(all, freezeOf(why.GetArgs()["scope"])...)
 		case reasons.CanaryFirst:
 			all = append(all, canaryOrPause)
-		case reasons.SafeModeHolds, reasons.SafeModeOneNode:
+		case reasons.SafeModeHolds:
 			all = append(all, inSafeMode)
 		case reasons.PolicyNeedsApproval, reasons.PolicyOff:
 			all = append(all, anyPlan)

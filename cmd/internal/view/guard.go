@@ -80,9 +80,9 @@ func SafeMode(look Look, guard *v1.GetSafeModeResponse) string {
 		out.WriteString("Roster is not in safe mode.\n")
 	} else {
 		fmt.Fprintf(&out, "%s since %s: %s\n", look.Paint.Bold(look.Paint.Warn("SAFE MODE")), word.Time(mode.GetStartTime()), reasons.Text(mode.GetReason()))
-		does := "Roster restores floors only."
+		does := "Roster only starts spares and restores floors."
 		if mode.GetSlow() {
-			does = "Roster restores floors, and repairs one node of each pool at a time."
+			does = "Roster makes repairs, but no planned moves."
 		}
 		sentences := []string{does}
 		if n := mode.GetSilentNodeCount(); n > 0 {

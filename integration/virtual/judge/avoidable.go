@@ -185,8 +185,8 @@ func (c *checker) needsMembers(h harmed) bool {
 
 // timeToAct returns the ground for which a remedy may not have helped yet, although Roster knows of the harm.
 func (c *checker) timeToAct(h harmed, r remedy, noticed ground) ground {
-	var acting ground
-	if r.needsStart || h.kind == failedLogin {
+	acting := noticed
+	if r.needsStart && c.look.count(h.Client).working > 0 || h.kind == failedLogin {
 		acting = c.waitsForDownAfter(noticed)
 	}
 	if r.needsStart {

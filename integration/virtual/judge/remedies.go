@@ -161,7 +161,7 @@ func (c *checker) mayStillBeOpen(node string) ground {
 	hasMember := slices.ContainsFunc(c.look.Members, func(m Member) bool { return m.Host == node && m.Works })
 	memberFails := slices.ContainsFunc(c.look.Members, func(m Member) bool { return !m.Works })
 	forbidden := c.topology.Repair != Auto || h.Observes || c.holdsNow(c.mayBeFrozen(Start{node, "imap"}))
-	unsafe := c.look.SafeMode && c.unheardHosts() > 1 || hasMember && memberFails
+	unsafe := c.holdsNow(c.withinSafeModeMax()) && c.unheardHosts() > 1 || hasMember && memberFails
 	return c.given(OpenMailbox, !h.Dovecot.HasFence || forbidden || unsafe)
 }
 
@@ -207,12 +207,11 @@ func (c *checker) keepsFromStarting(client Client, node string) []ground {
 	frozen := slices.ContainsFunc(append(c.look.peers(client), node), func(node string) bool {
 		return c.mayBeFrozen(Start{node, client.Service}).from.After(c.now)
 	})
-	// While enough nodes work, the floor says whether a repair may use other pools, or go on in safe mode.
+	// While enough nodes work, the floor says whether a repair may use other pools.
 	hasFloor := c.look.count(client).working >= max(1, c.topology.Floors[Part{Service: client.Service}], c.failingPeers(client))
 	return []ground{
 		c.given(OperatorHolds, frozen || c.topology.Repair != Auto || h.Cordoned || h.Observes || h.Reserved),
 		c.given(OperatorHolds, hasFloor && h.assigned() && i.Wants == Nothing),
-		c.withinSafeModeMax().only(hasFloor),
 		c.given(OpenMailbox, i.AwaitsUsers),
 		c.wrongClock.only(c.restored),
 	}

@@ -954,9 +954,12 @@ type Node struct {
 	UserGroups uint32 `protobuf:"varint,72,opt,name=user_groups,json=userGroups,proto3" json:"user_groups,omitempty"`
 	// The services that it had when the schema rose to 6, sorted. They keep their
 	// clients and their names in DNS, even where a new node would get none.
-	KeptServices  []string `protobuf:"bytes,85,rep,name=kept_services,json=keptServices,proto3" json:"kept_services,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	KeptServices []string `protobuf:"bytes,85,rep,name=kept_services,json=keptServices,proto3" json:"kept_services,omitempty"`
+	// It is suspect because its heartbeats are missing, and not only because its
+	// connection has ended.
+	MissedHeartbeats bool `protobuf:"varint,86,opt,name=missed_heartbeats,json=missedHeartbeats,proto3" json:"missed_heartbeats,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
@@ -1274,6 +1277,13 @@ func (x *Node) GetKeptServices() []string {
 		return x.KeptServices
 	}
 	return nil
+}
+
+func (x *Node) GetMissedHeartbeats() bool {
+	if x != nil {
+		return x.MissedHeartbeats
+	}
+	return false
 }
 
 // Lists all nodes.
@@ -3462,7 +3472,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\x9d\r\n" +
+	"refuseTime\"\xca\r\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3516,7 +3526,8 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"needs_pool\x18= \x01(\bR\tneedsPool\x12\x1f\n" +
 	"\vuser_groups\x18H \x01(\rR\n" +
 	"userGroups\x12#\n" +
-	"\rkept_services\x18U \x03(\tR\fkeptServices\x1a9\n" +
+	"\rkept_services\x18U \x03(\tR\fkeptServices\x12+\n" +
+	"\x11missed_heartbeats\x18V \x01(\bR\x10missedHeartbeats\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +

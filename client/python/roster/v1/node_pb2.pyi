@@ -536,6 +536,7 @@ class Node(google.protobuf.message.Message):
     NEEDS_POOL_FIELD_NUMBER: builtins.int
     USER_GROUPS_FIELD_NUMBER: builtins.int
     KEPT_SERVICES_FIELD_NUMBER: builtins.int
+    MISSED_HEARTBEATS_FIELD_NUMBER: builtins.int
     id: typing.Text
     instance: typing.Text
     """Random id of the agent's data folder."""
@@ -698,6 +699,11 @@ class Node(google.protobuf.message.Message):
         clients and their names in DNS, even where a new node would get none.
         """
         pass
+    missed_heartbeats: builtins.bool
+    """It is suspect because its heartbeats are missing, and not only because its
+    connection has ended.
+    """
+
     def __init__(self,
         *,
         id: typing.Text = ...,
@@ -741,9 +747,10 @@ class Node(google.protobuf.message.Message):
         needs_pool: builtins.bool = ...,
         user_groups: builtins.int = ...,
         kept_services: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        missed_heartbeats: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["ahead",b"ahead","claims",b"claims","queue_move",b"queue_move","register_time",b"register_time","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","state_change_time",b"state_change_time","supersedes",b"supersedes"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","kept_services",b"kept_services","labels",b"labels","local_data",b"local_data","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","kept_services",b"kept_services","labels",b"labels","local_data",b"local_data","missed_heartbeats",b"missed_heartbeats","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
 global___Node = Node
 
 class ListNodesRequest(google.protobuf.message.Message):

@@ -1,7 +1,7 @@
 # The host that must run a fence has just frozen. It may still run it, so Roster waits for the fence's time limit
 # before it asks another agent.
 breaks clients/logins/silent/beside-a-second-loss
-cluster imap patient=yes round-trip=200 seed=91 users=fence
+cluster imap patient=yes round-trip=200 seed=2 users=fence
 host mail-1 region=a store=a zone=a1
 host mail-2 region=a store=a zone=a2
 host mail-3 region=a store=a zone=a3

@@ -1,6 +1,6 @@
 # The leader's host freezes, and the election is slow. The incident begins some seconds after its clients began to fail.
 breaks incidents/begins-late
-cluster imap smtp-inbound housekeeping round-trip=200 seed=8 users=fence
+cluster imap smtp-inbound housekeeping round-trip=200 seed=3 users=fence
 host mail-1 member=m3 region=c store=a zone=c2
 host mail-2 member=m2 region=a store=a zone=a1
 host mail-3 member=m1 region=c store=a zone=c1

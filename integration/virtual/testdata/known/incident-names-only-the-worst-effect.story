@@ -1,6 +1,6 @@
 # Three hosts lose their power. A period has one effect, so the incident does not name the service that fails less.
 breaks incidents/understated/beside-another-service
-cluster imap smtp-inbound idle-check=yes load=75 patient=yes round-trip=200 seed=33
+cluster imap smtp-inbound idle-check=yes load=75 patient=yes round-trip=200 seed=6
 host mail-1 region=a store=a zone=a1
 host mail-2 region=a store=b zone=a2
 host mail-3 region=a store=a zone=a3

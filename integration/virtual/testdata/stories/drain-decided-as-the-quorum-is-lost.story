@@ -6,7 +6,7 @@ host mail-3 region=a store=a zone=a2
 host mail-4 member=m1 region=a store=b zone=a2
 host mail-5 region=c store=a zone=c1
 4s power-off mail-1 for=1m0s
-21s power-off mail-3 for=59s
+27s power-off mail-3 for=53s
 32s maintain mail-4 bake=5s deadline=23s how=restart max=1 takes=14s
 36.3s power-off mail-2 mail-5 for=24s
 expect reason NODE_DRAINING mail-4 from=31s until=40s

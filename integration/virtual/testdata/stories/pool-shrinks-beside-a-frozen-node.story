@@ -13,7 +13,7 @@ host mail-5 region=a store=a zone=a1
 45s approve for=55s
 53s apply t3
 expect event assignment.undrain mail-4 imap until=52s
-expect event assignment.start mail-4 smtp-inbound from=53s
+expect event assignment.stand_in mail-4 smtp-inbound from=53s
 expect always clients mail-4 imap list from=70s
 expect always clients mail-4 smtp-inbound list from=70s
 -- t1 --

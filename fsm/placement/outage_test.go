@@ -1,0 +1,31 @@
+package placement
+
+import (
+	"testing"
+
+	v1 "roster/proto/roster/v1"
+)
+
+func TestOneStandInStartsAtOnceWhenTheLastNodeOfAStoreFails(t *testing.T) {
+	suspect := func(missedHeartbeats bool) func(*world, string) {
+		return func(w *world, id string) {
+			w.node(id).State, w.node(id).MissedHeartbeats = v1.NodeState_NODE_STATE_SUSPECT, missedHeartbeats
+		}
+	}
+	for name, c := range map[string]struct {
+		fail func(*world, string)
+		want string
+	}{
+		"their checks fail":            {(*world).failCheck, "node-3: webdav for files"},
+		"their heartbeats are missing": {suspect(true), "node-3: webdav for files"},
+		"their agents restart":         {suspect(false), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, topologyOf(count("files", 2, "webdav")), plainNodes(4))
+			c.fail(w, "node-1")
+			w.expectStandIns("one node still works", "")
+			c.fail(w, "node-2")
+			w.expectStandIns("both are affected", c.want)
+		})
+	}
+}
