@@ -111,6 +111,11 @@ func (c *campaign) summary() string {
 	return fmt.Sprintf("%d schedules, %s simulated, %d of %d pairs of steps met", c.played, c.simulated.Round(time.Minute), len(c.met), len(pairs))
 }
 
+// playedTheFixedSeeds reports whether the run had exactly the schedules of the gate.
+func (c *campaign) playedTheFixedSeeds() bool {
+	return uint64(c.played) == c.fixed && c.seed == c.fixed+1
+}
+
 func (c *campaign) mustCoverAll() bool { return c.coversAll && c.played >= longRun }
 
 // unknown returns the faults that no known story shows.

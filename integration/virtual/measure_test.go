@@ -63,6 +63,22 @@ func figuresOf(m judge.Measure) figures {
 	return f
 }
 
+// byChance is the share by which any change of the code can move a family's figure, since the seeds then
+// give other runs.
+const byChance = 0.05
+
+// compareAvoidable returns an error if the avoidable client-seconds have risen. They must not fall unrecorded
+// either, or a later rise would pass.
+func compareAvoidable(measured, recorded float64) error {
+	switch {
+	case measured > recorded*(1+byChance):
+		return fmt.Errorf("the avoidable client-seconds rose from %.0f to %.0f; fix: find the schedules that got worse, with ROSTER_FIGURES", recorded, measured)
+	case measured < recorded*(1-byChance):
+		return fmt.Errorf("the avoidable client-seconds fell from %.0f to %.0f; fix: record that as `avoidable` of this family", recorded, measured)
+	}
+	return nil
+}
+
 // seedFigures are the figures of one schedule.
 type seedFigures struct {
 	Seed uint64 `json:"seed"`
@@ -80,10 +96,10 @@ func seedFiguresOf(seed uint64, r result) seedFigures {
 }
 
 func worstFirst(a, b seedFigures) int {
-	return cmp.Or(cmp.Compare(b.Late, a.Late), cmp.Compare(b.Avoidable, a.Avoidable), cmp.Compare(a.Seed, b.Seed))
+	return cmp.Or(cmp.Compare(b.Avoidable, a.Avoidable), cmp.Compare(b.Late, a.Late), cmp.Compare(a.Seed, b.Seed))
 }
 
-// worstSeeds returns a table of the schedules with the most late client-seconds.
+// worstSeeds returns a table of the schedules with the most avoidable client-seconds.
 func worstSeeds(rows []seedFigures) string {
 	const shown = 5
 	var text strings.Builder

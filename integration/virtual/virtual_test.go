@@ -31,13 +31,15 @@ type family struct {
 	draw func(seed uint64) story.Story
 	// fixed is how many schedules run without ROSTER_SIMULATION_TIME.
 	fixed uint64
+	// avoidable is the recorded number of avoidable client-seconds in those schedules.
+	avoidable float64
 	// coversAll is true if a long search must reach each rule and each pair of steps.
 	coversAll bool
 }
 
 var (
-	shortSchedules = family{test: "Random", draw: story.Draw, fixed: 50, coversAll: true}
-	longSchedules  = family{test: "LongSchedules", draw: story.DrawLong, fixed: 30}
+	shortSchedules = family{test: "Random", draw: story.Draw, fixed: 50, avoidable: 414, coversAll: true}
+	longSchedules  = family{test: "LongSchedules", draw: story.DrawLong, fixed: 30, avoidable: 386}
 )
 
 func skipIfShort(t *testing.T) {
@@ -132,6 +134,11 @@ func playSchedules(t *testing.T, f family) {
 	players.Wait()
 	c.report(t)
 	reportUnknown(t, c, dir)
+	if exactReplay && c.playedTheFixedSeeds() {
+		if err := compareAvoidable(figuresOf(c.tally.Measure).Avoidable, f.avoidable); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 func newCampaign(t *testing.T, f family) *campaign {
