@@ -6,12 +6,12 @@ host mail-3 region=a zone=z3
 host mail-4 region=a zone=z3
 2s maintain mail-1 mail-2 mail-3 mail-4 bake=2s deadline=30s how=reboot max=1 takes=5s
 20s kill-member m2 for=15s
-130s power-off mail-1 for=40s
-180s power-off mail-2 for=40s
+160s power-off mail-1 for=40s
+210s power-off mail-2 for=40s
 expect event maintenance.done
-expect never working housekeeping 0 until=129s
-expect always working housekeeping 1 from=145s until=168s
-expect always working housekeeping 1 from=198s until=218s
+expect never working housekeeping 0 until=159s
+expect always working housekeeping 1 from=175s until=198s
+expect always working housekeeping 1 from=228s until=248s
 -- t1 --
 name: t1
 pools:
