@@ -35,7 +35,8 @@ type serviceFacts struct {
 	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
 	worse    uint8    // by how many grades its outlook is worse than good
 	expired  bool     // the service is assigned, and has been lost for replace_after
-	inOutage bool     // see markOutages
+	// See markOutages.
+	inOutage, lostEarly bool
 }
 
 // presence is the wanted state of a service on a node.
@@ -182,7 +183,10 @@ func (c *cluster) needsRepair(n *nodeFacts, s int) bool {
 }
 
 // hasLost reports whether a node is down, or a service fails there.
-func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] || n.services[s].inOutage }
+func (n *nodeFacts) hasLost(s int) bool { return n.down || n.host.Fails[s] || n.services[s].lostEarly }
+
+// mayServe reports whether a node that has a service counts for the floors of a target.
+func (n *nodeFacts) mayServe(s int) bool { return !n.hasLost(s) && !n.services[s].inOutage }
 
 // capacity returns the capacity of a node, or the default if its record has none.
 func capacity(n *v1.Node) uint32 { return cmp.Or(n.GetCapacity(), 100) }

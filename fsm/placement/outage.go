@@ -2,18 +2,17 @@ package placement
 
 import "roster/internal/health"
 
-// markOutages lets a service count as lost before down_after, if its store has no other working node. All its
-// clients fail meanwhile, and a stand-in takes nothing away. It marks one node of each store, since the store
+// markOutages finds the stores without a working node. All their clients fail, and a stand-in takes nothing
+// away, so it does not wait for down_after. Only one node of such a store counts as lost early, since the store
 // itself may be down.
 func (c *cluster) markOutages(nodes []nodeFacts) {
 	for s, service := range c.services {
 		name := service.GetName()
-		failed := map[health.Group]int{} // the first node of each store that may have failed
+		failed := map[health.Group][]int{}
 		for i := range nodes {
 			if n := &nodes[i]; n.services[s].assigned == serving && !n.hasLost(s) && health.MayHaveFailed(n.Node, name) {
-				if _, has := failed[health.GroupOf(n.Node, name)]; !has {
-					failed[health.GroupOf(n.Node, name)] = i
-				}
+				group := health.GroupOf(n.Node, name)
+				failed[group] = append(failed[group], i)
 			}
 		}
 		for i := 0; i < len(nodes) && len(failed) > 0; i++ {
@@ -21,8 +20,11 @@ func (c *cluster) markOutages(nodes []nodeFacts) {
 				delete(failed, health.GroupOf(n.Node, name))
 			}
 		}
-		for _, i := range failed {
-			nodes[i].services[s].inOutage = true
+		for _, all := range failed {
+			nodes[all[0]].services[s].lostEarly = true
+			for _, i := range all {
+				nodes[i].services[s].inOutage = true
+			}
 		}
 	}
 }

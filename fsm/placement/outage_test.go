@@ -29,3 +29,10 @@ func TestOneStandInStartsAtOnceWhenTheLastNodeOfAStoreFails(t *testing.T) {
 		})
 	}
 }
+
+func TestWithoutASpareANodeOfAnotherPoolStandsInAtOnce(t *testing.T) {
+	w := newWorld(t, topologyOf(count("files", 2, "webdav"), count("mail", 2, "imap")), plainNodes(4))
+	w.failCheck("node-1")
+	w.failCheck("node-2")
+	w.expectStandIns("both nodes are sick", "node-3: webdav for files")
+}

@@ -75,7 +75,7 @@ func (c *cluster) reachedPools(i, service int) []int {
 
 // floorsWithStandIns returns the floors of a service, with the members and stand-ins that serve it.
 func (s *standIns) floorsWithStandIns(service int) *serviceFloors {
-	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && !s.nodes[i].hasLost(service) })
+	d := s.floors[service].withMembers(s.nodes, func(i int) bool { return s.hasSlotFor(i, service) && s.nodes[i].mayServe(service) })
 	for _, x := range s.list {
 		if x.service == service && x.counted && !s.keepsClientsWaiting(x) && d.addsServer(s.nodes[x.node].Node) {
 			d.countStandIn(s.nodes[x.node].Node, 1)

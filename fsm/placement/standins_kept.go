@@ -21,7 +21,7 @@ func (l *losses) keepNeeded() (kept, failing []standIn) {
 				continue
 			}
 			k, name := int(f.pool), l.services[service].GetName()
-			x := standIn{node: i, service: service, pool: k, counted: !n.hasLost(service)}
+			x := standIn{node: i, service: service, pool: k, counted: n.mayServe(service)}
 			if health.HasMailboxes(n.Node, name) && l.mayKeepMailboxes(i, service) {
 				// Keep the service even if it has failed, since no other node can take over.
 				x.pool, x.reason = l.mailboxPool(x), reasons.New(reasons.StandInHasMailboxes, "service", name)

@@ -10,7 +10,7 @@ import (
 )
 
 // coverSickMembers lets nodes that still have a service stand in for sick members, if a floor needs
-// them. A start waits until such a member counts as lost, since the whole store may be down. These
+// them. Beside a working node, a start waits until such a member counts as lost. These
 // stand-ins start nothing, so they do not wait.
 func (s *standIns) coverSickMembers(service int, d *serviceFloors) {
 	sick := s.sickMembers(service)
@@ -49,7 +49,7 @@ func (s *standIns) sickMembers(service int) (all []lostMember) {
 	for _, k := range s.poolsWith[service] {
 		for _, i := range s.members[k] {
 			n := &s.nodes[i]
-			if n.host.Ready[service] || n.hasLost(service) {
+			if n.host.Ready[service] || !n.mayServe(service) {
 				continue
 			}
 			name := s.services[service].GetName()
