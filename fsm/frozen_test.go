@@ -65,6 +65,8 @@ var movedRules = map[string]string{
 	"fsm.schema3": "fsm/schema.Third",
 	"fsm.schema4": "fsm/schema.Fourth",
 	"fsm.schema5": "fsm/schema.Fifth",
+
+	"fsm.maxCertificates": "internal/node.MaxCertificates",
 }
 
 func TestLimitsAndDefaultsChangeOnlyWithASchema(t *testing.T) {

@@ -131,6 +131,9 @@ func (r *rules) key(n *v1.Node) string {
 		}
 		b.WriteString("\x00" + claim.GetDeliversTo() + "\x00")
 	}
+	if n.GetMissedHeartbeats() {
+		b.WriteString("\x06")
+	}
 	for _, t := range n.GetBackoffs() {
 		write(t.GetService(), t.GetFailures(), t.GetLastFailureTime().AsTime().UnixNano())
 	}

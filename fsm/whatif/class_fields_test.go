@@ -61,7 +61,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Generation: 2, SettingsChanges: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, NeedsPool: true, UserGroups: 64, LocalData: []string{"imap"},
 		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, BootId: "b", HostMembers: []string{"m"},
-		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{}, KeptServices: []string{"imap"},
+		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{}, KeptServices: []string{"imap"}, MissedHeartbeats: true,
 	}
 	rules := (&Cluster{Topology: topology.Effective(&v1.Topology{Name: "x"}), Now: midday}).rules()
 	key := rules.key(n)

@@ -25,6 +25,7 @@ const (
 // Why a move must wait although it would break no floor.
 const (
 	SafeModeHolds       = "SAFE_MODE_HOLDS"
+	SafeModeOneNode     = "SAFE_MODE_ONE_NODE"
 	RolloutPaused       = "ROLLOUT_PAUSED"
 	CanaryFirst         = "CANARY_FIRST"
 	PolicyOff           = "POLICY_OFF"
@@ -116,6 +117,7 @@ var rolloutTexts = map[string]string{
 	PlanRejected: `plan {{.plan}} for {{.policy}} was rejected: ` + planContent,
 
 	SafeModeHolds:       `in safe mode, Roster only starts spares and restores floors`,
+	SafeModeOneNode:     `in safe mode, Roster repairs pool {{.pool}} one node at a time`,
 	RolloutPaused:       `{{if .actor}}{{.actor}}{{else}}Roster{{end}} paused the rollout at {{.since}}{{if .canary}}, because the canary failed{{end}}`,
 	CanaryFirst:         `the change must first pass its trial on {{if .nodes}}{{list .nodes}}{{else}}a few nodes{{end}} (the canary)`,
 	PolicyOff:           `policy.{{.policy}} is off`,

@@ -39,3 +39,4 @@ boot_id: ""
 needs_pool: false
 user_groups: 0
 kept_services: []
+missed_heartbeats: false

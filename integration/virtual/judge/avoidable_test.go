@@ -39,7 +39,7 @@ func TestEachFailedClientSecondHasOneClass(t *testing.T) {
 		"all are dead":      {nodes([]State{Dead, Dead}, "n1", "n2"), map[Class]float64{Unavoidable: 31}},
 		"one is dead":       {nodes([]State{Works, Dead}, "n1", "n2"), map[Class]float64{InTime: 5.5, Late: 10}},
 		"with a low weight": {both(nodes([]State{Works, Dead}, "n1", "n2"), weights), map[Class]float64{InTime: 1.1, Late: 2}},
-		"a spare is idle":   {both(nodes([]State{Dead, Closed}), spare("n2")), map[Class]float64{InTime: 21, Late: 10}},
+		"a spare is idle":   {both(nodes([]State{Dead, Closed}), spare("n2")), map[Class]float64{InTime: 11, Late: 20}},
 		"it is cordoned": {
 			both(nodes([]State{Dead, Closed}), spare("n2"), host("n2", func(h *Host) { h.Cordoned = true })),
 			map[Class]float64{InTime: 11, OutOfReach: 20},
@@ -89,10 +89,10 @@ func TestABrokenSpareGainsTimeOnlyOnce(t *testing.T) {
 		return both(nodes([]State{Dead, NeverWorked, Closed}), broken, spare("n3"))
 	}
 	first := func() *builder {
-		return newBuilder().looks(1, 14, 0, both(nodes([]State{Dead, Closed, Closed}), spare("n3"))).looks(15, 34, 0, tries(15))
+		return newBuilder().looks(1, 9, 0, both(nodes([]State{Dead, Closed, Closed}), spare("n3"))).looks(10, 29, 0, tries(10))
 	}
 	first().breaks(t)
-	first().looks(35, 45, 0, tries(35)).breaks(t, "clients/no-start/no-node")
+	first().looks(30, 40, 0, tries(30)).breaks(t, "clients/no-start/no-node")
 }
 
 func TestASlowStartHasItsTime(t *testing.T) {
@@ -105,8 +105,8 @@ func TestASlowStartHasItsTime(t *testing.T) {
 }
 
 func TestAnOutageDoesNotBeginAgainWhenItsClientsFailInAnotherWay(t *testing.T) {
-	b := newBuilder().looks(1, 15, 0, both(nodes([]State{Dead, Closed}, "n1"), spare("n2")))
-	b.looks(16, 30, 0, both(nodes([]State{Dead, Closed}), spare("n2"))).breaks(t, "clients/no-start/no-node")
+	b := newBuilder().looks(1, 8, 0, both(nodes([]State{Dead, Closed}, "n1"), spare("n2")))
+	b.looks(9, 16, 0, both(nodes([]State{Dead, Closed}), spare("n2"))).breaks(t, "clients/no-start/no-node")
 }
 
 func TestLoginsFailOnlyUntilAFenceCouldHaveEnded(t *testing.T) {
