@@ -28,3 +28,13 @@ func (c *cluster) markOutages(nodes []nodeFacts) {
 		}
 	}
 }
+
+// hasLostEarly reports whether a service counts as lost on a node before down_after.
+func (c *cluster) hasLostEarly(service int) bool {
+	for i := range c.nodes {
+		if c.nodes[i].services[service].lostEarly {
+			return true
+		}
+	}
+	return false
+}

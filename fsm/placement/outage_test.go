@@ -2,6 +2,7 @@ package placement
 
 import (
 	"testing"
+	"time"
 
 	v1 "roster/proto/roster/v1"
 )
@@ -35,4 +36,18 @@ func TestWithoutASpareANodeOfAnotherPoolStandsInAtOnce(t *testing.T) {
 	w.failCheck("node-1")
 	w.failCheck("node-2")
 	w.expectStandIns("both nodes are sick", "node-3: webdav for files")
+}
+
+func TestAStartThatEndsOtherSessionsWaitsForDownAfter(t *testing.T) {
+	nodes := plainNodes(3)
+	for _, n := range nodes {
+		for _, claim := range n.GetClaims().GetServices() {
+			claim.Daemon, claim.ChangeMode = "mail", v1.ChangeMode_CHANGE_MODE_RESTART
+		}
+	}
+	w := newWorld(t, topologyOf(count("files", 1, "webdav"), count("mail", 2, "imap")), nodes)
+	w.failCheck("node-1")
+	w.expectStandIns("before down_after", "")
+	w.pass(10 * time.Second)
+	w.expectStandIns("after down_after", "node-2: webdav for files")
 }

@@ -20,11 +20,16 @@ type candidate struct {
 // not met. Each list is sorted by rank, ignoring the location of the lost node.
 func (s *standIns) candidates(service int, d *serviceFloors) [][]*candidate {
 	var all []*candidate
+	isEarly := s.hasLostEarly(service)
 	for i := range s.nodes {
 		if s.standInRefusal(i, service) != eligible.Yes {
 			continue
 		}
-		all = append(all, &candidate{node: i, in: d.of(s.nodes[i].Node), rank: s.rank(noNode, i, []int{service}), pools: s.reachedPools(i, service)})
+		r := s.rank(noNode, i, []int{service})
+		if isEarly && r.startRestart && r.hasSlot {
+			continue // a restart ends the sessions of its own pool, so it waits for down_after
+		}
+		all = append(all, &candidate{node: i, in: d.of(s.nodes[i].Node), rank: r, pools: s.reachedPools(i, service)})
 	}
 	slices.SortFunc(all, func(a, b *candidate) int { return a.rank.compare(&b.rank) })
 	byFloor := make([][]*candidate, len(d.all))
