@@ -203,16 +203,19 @@ func TestAServiceThatIsStartedAgainAndAgainGetsAStandInAfterDownAfter(t *testing
 func TestAServiceThatFailsOnItsNodeGetsAStandInAfterDownAfter(t *testing.T) {
 	inEachLead(t, example(t, "geographic"), func(w *world, change func()) {
 		both := servingNodes(w)
-		for _, id := range both {
+		fail := func(id string) {
 			w.hosts[id].broken["webdav"] = true
 			w.hosts[id].services["webdav"] = &service{state: v1.ServiceState_SERVICE_STATE_FAILING, since: time.Now()}
 			w.faulted = true
 		}
+		fail(both[0])
 		failed := time.Now()
-		w.run(5 * time.Second)
+		w.run(3 * time.Second)
 		if len(w.standIns()) > 0 {
-			t.Error("stand-ins before down_after")
+			t.Error("stand-ins before down_after, beside a working node")
 		}
+		fail(both[1])
+		w.must("the last node gets a stand-in at once", 3*time.Second, func() bool { return len(w.standIns()) > 0 })
 		change()
 		w.must("webdav has a stand-in", 20*time.Second, w.floorsMet)
 		if took := time.Since(failed); took > 15*time.Second {
