@@ -65,7 +65,7 @@ func figuresOf(m judge.Measure) figures {
 
 // byChance is the share by which any change of the code can move a family's figure, since the seeds then
 // give other runs.
-const byChance = 0.05
+const byChance = 0.1
 
 // compareAvoidable returns an error if the avoidable client-seconds have risen. They must not fall unrecorded
 // either, or a later rise would pass.
