@@ -79,11 +79,18 @@ func (f *facts) servicesOnTrial() map[string]bool {
 	old, onTrial := topology.Placed(before), map[string]bool{}
 	for _, t := range f.tasks {
 		if !slices.Contains(old, t.service) {
-			hasFailed := f.fails(t) || health.StartIsInDoubt(t.host.Node, t.service, f.Now)
-			onTrial[t.service] = onTrial[t.service] || t.host.live && hasFailed && !slices.Contains(canary.GetNodes(), t.host.GetId())
+			onTrial[t.service] = onTrial[t.service] || f.failsOutside(canary.GetNodes(), t)
 		}
 	}
 	return onTrial
+}
+
+// failsOutside reports whether a service or its start fails on a live node that is not one of the canary's.
+func (f *facts) failsOutside(canary []string, t *task) bool {
+	if !t.host.live || slices.Contains(canary, t.host.GetId()) {
+		return false
+	}
+	return f.fails(t) || health.StartIsInDoubt(t.host.Node, t.service, f.Now)
 }
 
 // fails reports whether a service that should serve has failed for too long to rely

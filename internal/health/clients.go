@@ -72,7 +72,7 @@ func (p Peers) Refuses(n *v1.Node, service string) bool {
 	s, t := subjectOf(n, service), p.of(n, service)
 	switch {
 	case readCertificate(s).counts() && t.hasBetterCertificates(s):
-		return true // no doubt is left, so one such peer is enough
+		return true // clients certainly refuse this certificate, so one better peer is enough
 	case !node.Live(n) || !node.Fails(s.report):
 		return false
 	case !node.WasReady(n, service):
