@@ -78,7 +78,8 @@ type result struct {
 }
 
 // Run causes each fault on each node, and prints the medians. For the baseline, the node's agent
-// is stopped, so that no gate closes and no daemon is restarted.
+// is stopped, so that no gate closes and no daemon is restarted. ROSTER_BENCH_FAULT selects the
+// faults whose names have that text.
 func (b Bench) Run(t *testing.T, faults ...Fault) {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
@@ -88,6 +89,9 @@ func (b Bench) Run(t *testing.T, faults ...Fault) {
 		runs = 1
 	}
 	for _, f := range faults {
+		if !strings.Contains(f.Name, os.Getenv("ROSTER_BENCH_FAULT")) {
+			continue
+		}
 		var with, without []result
 		for run := range runs {
 			node = (node + 1) % nodes // the last one has a low weight after its return
