@@ -836,6 +836,9 @@ type HeartbeatAck struct {
 	// The node's share of new clients by service, in percent of the share of the
 	// largest node with that service and store. Weights of 100 are left out.
 	Weights map[string]uint32 `protobuf:"bytes,8,rep,name=weights,proto3" json:"weights,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The weight by capacity of each service whose entry in `weights` is lower. It
+	// replaces that entry after 15 s without an acknowledgement that has a leader.
+	NormalWeights map[string]uint32 `protobuf:"bytes,9,rep,name=normal_weights,json=normalWeights,proto3" json:"normal_weights,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The cluster decides which series of Stalwart may use a store. It does so
 	// from schema 2.
 	GuardsStores bool `protobuf:"varint,70,opt,name=guards_stores,json=guardsStores,proto3" json:"guards_stores,omitempty"`
@@ -969,6 +972,13 @@ func (x *HeartbeatAck) GetFailedChecks() uint32 {
 func (x *HeartbeatAck) GetWeights() map[string]uint32 {
 	if x != nil {
 		return x.Weights
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetNormalWeights() map[string]uint32 {
+	if x != nil {
+		return x.NormalWeights
 	}
 	return nil
 }
@@ -1194,10 +1204,13 @@ func (x *SessionOrder) GetIdleDuration() *durationpb.Duration {
 type RefusedService struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
-	// It has failed for down_after, so the agent ends its sessions.
-	EndSessions   bool `protobuf:"varint,2,opt,name=end_sessions,json=endSessions,proto3" json:"end_sessions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Members have known its failure for down_after, so the agent ends its sessions.
+	EndSessions bool `protobuf:"varint,2,opt,name=end_sessions,json=endSessions,proto3" json:"end_sessions,omitempty"`
+	// The agent ends them earlier if it knows that the fault has lasted this long.
+	// Null while they must not end.
+	EndAfterDuration *durationpb.Duration `protobuf:"bytes,3,opt,name=end_after_duration,json=endAfterDuration,proto3" json:"end_after_duration,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RefusedService) Reset() {
@@ -1242,6 +1255,13 @@ func (x *RefusedService) GetEndSessions() bool {
 		return x.EndSessions
 	}
 	return false
+}
+
+func (x *RefusedService) GetEndAfterDuration() *durationpb.Duration {
+	if x != nil {
+		return x.EndAfterDuration
+	}
+	return nil
 }
 
 var File_roster_v1_agent_proto protoreflect.FileDescriptor
@@ -1330,7 +1350,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xd0\t\n" +
+	"expireTime\"\xe5\n" +
+	"\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1340,7 +1361,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05trust\x18\x04 \x01(\rR\x05trust\x123\n" +
 	"\arefused\x18\x06 \x03(\v2\x19.roster.v1.RefusedServiceR\arefused\x12#\n" +
 	"\rfailed_checks\x18\a \x01(\rR\ffailedChecks\x12>\n" +
-	"\aweights\x18\b \x03(\v2$.roster.v1.HeartbeatAck.WeightsEntryR\aweights\x12#\n" +
+	"\aweights\x18\b \x03(\v2$.roster.v1.HeartbeatAck.WeightsEntryR\aweights\x12Q\n" +
+	"\x0enormal_weights\x18\t \x03(\v2*.roster.v1.HeartbeatAck.NormalWeightsEntryR\rnormalWeights\x12#\n" +
 	"\rguards_stores\x18F \x01(\bR\fguardsStores\x12;\n" +
 	"\rstore_answers\x18G \x03(\v2\x16.roster.v1.StoreAnswerR\fstoreAnswers\x123\n" +
 	"\n" +
@@ -1364,6 +1386,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0esession_orders\x18W \x03(\v2\x17.roster.v1.SessionOrderR\rsessionOrders\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a@\n" +
+	"\x12NormalWeightsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xc0\x01\n" +
 	"\fSessionOrder\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x18\n" +
@@ -1371,10 +1396,11 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05round\x18\x03 \x01(\rR\x05round\x12\x12\n" +
 	"\x04most\x18\x04 \x01(\rR\x04most\x12\x12\n" +
 	"\x04keep\x18\x05 \x01(\rR\x04keep\x12>\n" +
-	"\ridle_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\fidleDuration\"M\n" +
+	"\ridle_duration\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\fidleDuration\"\x96\x01\n" +
 	"\x0eRefusedService\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12!\n" +
-	"\fend_sessions\x18\x02 \x01(\bR\vendSessions2T\n" +
+	"\fend_sessions\x18\x02 \x01(\bR\vendSessions\x12G\n" +
+	"\x12end_after_duration\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x10endAfterDuration2T\n" +
 	"\fAgentService\x12D\n" +
 	"\aSession\x12\x19.roster.v1.SessionRequest\x1a\x1a.roster.v1.SessionResponse(\x010\x01B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
@@ -1390,7 +1416,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -1404,61 +1430,64 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*RefusedService)(nil),        // 9: roster.v1.RefusedService
 	nil,                           // 10: roster.v1.Welcome.UserGroupingsEntry
 	nil,                           // 11: roster.v1.HeartbeatAck.WeightsEntry
-	(*NodeClaims)(nil),            // 12: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 13: roster.v1.ServiceReport
-	(*Figures)(nil),               // 14: roster.v1.Figures
-	(*DaemonReport)(nil),          // 15: roster.v1.DaemonReport
-	(*durationpb.Duration)(nil),   // 16: google.protobuf.Duration
-	(*Revocation)(nil),            // 17: roster.v1.Revocation
-	(*Assignment)(nil),            // 18: roster.v1.Assignment
-	(*SetVersion)(nil),            // 19: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
-	(*StoreAnswer)(nil),           // 21: roster.v1.StoreAnswer
-	(*QueueMove)(nil),             // 22: roster.v1.QueueMove
-	(*QueueHandover)(nil),         // 23: roster.v1.QueueHandover
-	(*QueueSource)(nil),           // 24: roster.v1.QueueSource
-	(*UserTable)(nil),             // 25: roster.v1.UserTable
-	(*FailingDomain)(nil),         // 26: roster.v1.FailingDomain
-	(Grouping)(0),                 // 27: roster.v1.Grouping
+	nil,                           // 12: roster.v1.HeartbeatAck.NormalWeightsEntry
+	(*NodeClaims)(nil),            // 13: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 14: roster.v1.ServiceReport
+	(*Figures)(nil),               // 15: roster.v1.Figures
+	(*DaemonReport)(nil),          // 16: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
+	(*Revocation)(nil),            // 18: roster.v1.Revocation
+	(*Assignment)(nil),            // 19: roster.v1.Assignment
+	(*SetVersion)(nil),            // 20: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 22: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 23: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 24: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 25: roster.v1.QueueSource
+	(*UserTable)(nil),             // 26: roster.v1.UserTable
+	(*FailingDomain)(nil),         // 27: roster.v1.FailingDomain
+	(Grouping)(0),                 // 28: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	12, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	13, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	14, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	15, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	13, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	14, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	15, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	16, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
 	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	16, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	17, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	17, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	18, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
 	10, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
-	18, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	19, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 13: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	19, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	16, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	20, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	17, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	20, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	17, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	21, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	18, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
 	9,  // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
 	11, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	21, // 20: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
-	22, // 21: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	23, // 22: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
-	24, // 23: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	25, // 24: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	20, // 25: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
-	26, // 26: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
-	8,  // 27: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
-	16, // 28: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
-	27, // 29: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 30: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 31: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	31, // [31:32] is the sub-list for method output_type
-	30, // [30:31] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	12, // 20: roster.v1.HeartbeatAck.normal_weights:type_name -> roster.v1.HeartbeatAck.NormalWeightsEntry
+	22, // 21: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	23, // 22: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	24, // 23: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	25, // 24: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	26, // 25: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	21, // 26: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
+	27, // 27: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
+	8,  // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
+	17, // 29: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
+	17, // 30: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
+	28, // 31: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 32: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 33: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	33, // [33:34] is the sub-list for method output_type
+	32, // [32:33] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1488,7 +1517,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -308,6 +308,10 @@ type BackendServer struct {
 	GetsClients bool    `protobuf:"varint,8,opt,name=gets_clients,json=getsClients,proto3" json:"gets_clients,omitempty"`
 	// Its share of new clients, from 1 to 100.
 	Weight uint32 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"`
+	// 0 unless planned work or the evening out of sessions has lowered `weight`
+	// for a while. Use this weight then if you will not ask again, or when no
+	// member with a leader has answered for 15 s.
+	LastingWeight uint32 `protobuf:"varint,12,opt,name=lasting_weight,json=lastingWeight,proto3" json:"lasting_weight,omitempty"`
 	// As in DaemonReport.software. Empty if the agent does not say.
 	Software string `protobuf:"bytes,10,opt,name=software,proto3" json:"software,omitempty"`
 	// As in Node. 0 if the member does not say.
@@ -410,6 +414,13 @@ func (x *BackendServer) GetGetsClients() bool {
 func (x *BackendServer) GetWeight() uint32 {
 	if x != nil {
 		return x.Weight
+	}
+	return 0
+}
+
+func (x *BackendServer) GetLastingWeight() uint32 {
+	if x != nil {
+		return x.LastingWeight
 	}
 	return 0
 }
@@ -1184,7 +1195,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
 	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\x12\x1f\n" +
 	"\vmixes_users\x18\x06 \x01(\bR\n" +
-	"mixesUsers\"\xec\x03\n" +
+	"mixesUsers\"\x93\x04\n" +
 	"\rBackendServer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
@@ -1194,7 +1205,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\bassigned\x18\x06 \x01(\bR\bassigned\x12,\n" +
 	"\averdict\x18\a \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12!\n" +
 	"\fgets_clients\x18\b \x01(\bR\vgetsClients\x12\x16\n" +
-	"\x06weight\x18\t \x01(\rR\x06weight\x12\x1a\n" +
+	"\x06weight\x18\t \x01(\rR\x06weight\x12%\n" +
+	"\x0elasting_weight\x18\f \x01(\rR\rlastingWeight\x12\x1a\n" +
 	"\bsoftware\x18\n" +
 	" \x01(\tR\bsoftware\x12)\n" +
 	"\x10agent_capability\x18\v \x01(\rR\x0fagentCapability\x12-\n" +

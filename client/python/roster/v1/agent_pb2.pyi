@@ -397,6 +397,19 @@ class HeartbeatAck(google.protobuf.message.Message):
             ) -> None: ...
         def ClearField(self, field_name: typing_extensions.Literal["key",b"key","value",b"value"]) -> None: ...
 
+    class NormalWeightsEntry(google.protobuf.message.Message):
+        DESCRIPTOR: google.protobuf.descriptor.Descriptor
+        KEY_FIELD_NUMBER: builtins.int
+        VALUE_FIELD_NUMBER: builtins.int
+        key: typing.Text
+        value: builtins.int
+        def __init__(self,
+            *,
+            key: typing.Text = ...,
+            value: builtins.int = ...,
+            ) -> None: ...
+        def ClearField(self, field_name: typing_extensions.Literal["key",b"key","value",b"value"]) -> None: ...
+
     SEQUENCE_FIELD_NUMBER: builtins.int
     HAS_LEADER_FIELD_NUMBER: builtins.int
     MEMBERS_FIELD_NUMBER: builtins.int
@@ -405,6 +418,7 @@ class HeartbeatAck(google.protobuf.message.Message):
     REFUSED_FIELD_NUMBER: builtins.int
     FAILED_CHECKS_FIELD_NUMBER: builtins.int
     WEIGHTS_FIELD_NUMBER: builtins.int
+    NORMAL_WEIGHTS_FIELD_NUMBER: builtins.int
     GUARDS_STORES_FIELD_NUMBER: builtins.int
     STORE_ANSWERS_FIELD_NUMBER: builtins.int
     QUEUE_MOVE_FIELD_NUMBER: builtins.int
@@ -458,6 +472,12 @@ class HeartbeatAck(google.protobuf.message.Message):
     def weights(self) -> google.protobuf.internal.containers.ScalarMap[typing.Text, builtins.int]:
         """The node's share of new clients by service, in percent of the share of the
         largest node with that service and store. Weights of 100 are left out.
+        """
+        pass
+    @property
+    def normal_weights(self) -> google.protobuf.internal.containers.ScalarMap[typing.Text, builtins.int]:
+        """The weight by capacity of each service whose entry in `weights` is lower. It
+        replaces that entry after 15 s without an acknowledgement that has a leader.
         """
         pass
     guards_stores: builtins.bool
@@ -556,6 +576,7 @@ class HeartbeatAck(google.protobuf.message.Message):
         refused: typing.Optional[typing.Iterable[global___RefusedService]] = ...,
         failed_checks: builtins.int = ...,
         weights: typing.Optional[typing.Mapping[typing.Text, builtins.int]] = ...,
+        normal_weights: typing.Optional[typing.Mapping[typing.Text, builtins.int]] = ...,
         guards_stores: builtins.bool = ...,
         store_answers: typing.Optional[typing.Iterable[roster.v1.daemon_pb2.StoreAnswer]] = ...,
         queue_move: typing.Optional[roster.v1.queue_pb2.QueueMove] = ...,
@@ -576,7 +597,7 @@ class HeartbeatAck(google.protobuf.message.Message):
         session_orders: typing.Optional[typing.Iterable[global___SessionOrder]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","weights",b"weights"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","weights",b"weights"]) -> None: ...
 global___HeartbeatAck = HeartbeatAck
 
 class SessionOrder(google.protobuf.message.Message):
@@ -625,14 +646,23 @@ class RefusedService(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     SERVICE_FIELD_NUMBER: builtins.int
     END_SESSIONS_FIELD_NUMBER: builtins.int
+    END_AFTER_DURATION_FIELD_NUMBER: builtins.int
     service: typing.Text
     end_sessions: builtins.bool
-    """It has failed for down_after, so the agent ends its sessions."""
+    """Members have known its failure for down_after, so the agent ends its sessions."""
 
+    @property
+    def end_after_duration(self) -> google.protobuf.duration_pb2.Duration:
+        """The agent ends them earlier if it knows that the fault has lasted this long.
+        Null while they must not end.
+        """
+        pass
     def __init__(self,
         *,
         service: typing.Text = ...,
         end_sessions: builtins.bool = ...,
+        end_after_duration: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["end_sessions",b"end_sessions","service",b"service"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["end_after_duration",b"end_after_duration"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["end_after_duration",b"end_after_duration","end_sessions",b"end_sessions","service",b"service"]) -> None: ...
 global___RefusedService = RefusedService

@@ -185,6 +185,7 @@ class BackendServer(google.protobuf.message.Message):
     VERDICT_FIELD_NUMBER: builtins.int
     GETS_CLIENTS_FIELD_NUMBER: builtins.int
     WEIGHT_FIELD_NUMBER: builtins.int
+    LASTING_WEIGHT_FIELD_NUMBER: builtins.int
     SOFTWARE_FIELD_NUMBER: builtins.int
     AGENT_CAPABILITY_FIELD_NUMBER: builtins.int
     TRUST_FIELD_NUMBER: builtins.int
@@ -206,6 +207,12 @@ class BackendServer(google.protobuf.message.Message):
     gets_clients: builtins.bool
     weight: builtins.int
     """Its share of new clients, from 1 to 100."""
+
+    lasting_weight: builtins.int
+    """0 unless planned work or the evening out of sessions has lowered `weight`
+    for a while. Use this weight then if you will not ask again, or when no
+    member with a leader has answered for 15 s.
+    """
 
     software: typing.Text
     """As in DaemonReport.software. Empty if the agent does not say."""
@@ -234,13 +241,14 @@ class BackendServer(google.protobuf.message.Message):
         verdict: roster.v1.endpoint_pb2.Verdict.ValueType = ...,
         gets_clients: builtins.bool = ...,
         weight: builtins.int = ...,
+        lasting_weight: builtins.int = ...,
         software: typing.Text = ...,
         agent_capability: builtins.int = ...,
         trust: typing.Optional[roster.v1.daemon_pb2.AddressTrust] = ...,
         certificates: typing.Optional[typing.Iterable[roster.v1.mail_certificate_pb2.MailCertificate]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["trust",b"trust"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","balancer_address",b"balancer_address","certificates",b"certificates","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","node",b"node","region",b"region","software",b"software","trust",b"trust","verdict",b"verdict","weight",b"weight"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","balancer_address",b"balancer_address","certificates",b"certificates","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","lasting_weight",b"lasting_weight","node",b"node","region",b"region","software",b"software","trust",b"trust","verdict",b"verdict","weight",b"weight"]) -> None: ...
 global___BackendServer = BackendServer
 
 class GetBackendsRequest(google.protobuf.message.Message):
