@@ -51,6 +51,9 @@ type Standing struct {
 	LastFault time.Time
 	// LastShared is when a member last named it in HeartbeatAck.shared_faults.
 	LastShared time.Time
+	// FaultBegan is when the first failed probe or check of its present fault began. It is zero unless this
+	// process of the agent has seen the service ready before that.
+	FaultBegan time.Time
 }
 
 // Answer is the decision about the new clients of a service.
@@ -132,6 +135,21 @@ func (s Standing) confirmedFor(now time.Time) time.Duration {
 	return s.Confirmed.Add(ConfirmedFor).Sub(now)
 }
 
+// SessionsEndAt returns when the fault will have lasted long enough to end the sessions. It is zero unless a
+// member allows their end, and the beginning of the fault is known.
+func (s Standing) SessionsEndAt() time.Time {
+	after := s.Refusal.GetEndAfterDuration()
+	if after == nil || s.FaultBegan.IsZero() {
+		return time.Time{}
+	}
+	return s.FaultBegan.Add(after.AsDuration())
+}
+
+func (s Standing) sessionsAreDue(now time.Time) bool {
+	at := s.SessionsEndAt()
+	return s.Refusal.GetEndSessions() || !at.IsZero() && !now.Before(at)
+}
+
 // EndsSickSessions reports whether a member has ordered the end of the sessions of s, and the agent
 // may follow that. all has the services of its daemon.
 func EndsSickSessions(g Goal, s Standing, all []Standing, now time.Time) bool {
@@ -147,5 +165,5 @@ func EndsSickSessions(g Goal, s Standing, all []Standing, now time.Time) bool {
 			keep = append(keep, other.Claim)
 		}
 	}
-	return refused(s) && s.Refusal.GetEndSessions() && service.Of(s.Claim.GetName()).EndsWhenSick() && !sharesPort(s.Claim, keep)
+	return refused(s) && s.sessionsAreDue(now) && service.Of(s.Claim.GetName()).EndsWhenSick() && !sharesPort(s.Claim, keep)
 }

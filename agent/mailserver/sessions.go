@@ -25,6 +25,8 @@ type SessionView interface {
 	Endpoints(services []*v1.ServiceClaim, i int, pid int64) []*v1.Endpoint
 	// Remote counts the sessions from other hosts. reported is the driver's count.
 	Remote(endpoints []*v1.Endpoint, reported int) (int, error)
+	// Mute reports whether the daemon is known to have sent nothing to any of those sessions for some time.
+	Mute(endpoints []*v1.Endpoint, long time.Duration) bool
 	// CanReset reports whether sessions can be ended without the driver.
 	CanReset() bool
 }

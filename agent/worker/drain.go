@@ -14,7 +14,6 @@ import (
 	"roster/agent/mailserver/known"
 	"roster/agent/worker/sessions"
 	"roster/internal/diagnosis"
-	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,13 +21,6 @@ import (
 
 // WarnDrainIdle is the code of the warning that a drain cannot follow drain_idle.
 const WarnDrainIdle = "DRAIN_IDLE_IGNORED"
-
-// quickCheck is how long a round that ends sessions waits for a new check. A check that takes longer
-// still waits for its store, so the last result holds.
-const quickCheck = 500 * time.Millisecond
-
-// pausedAfter is a time that this wait takes only on a host that was paused meanwhile.
-const pausedAfter = 3 * time.Second
 
 // drainStart says when a drain began, by this host's clock.
 type drainStart struct {
@@ -162,63 +154,6 @@ func (w *Worker) probeClients(s *service, seen daemon.Observation, c decide.Choi
 		d.probeFailed = true
 		w.host.Log.Warn("connections of vanished clients may hold the drain until drain_timeout", "service", s.name, "error", err)
 	}
-}
-
-// endSickSessions ends the sessions of a service whenever a member orders that, until ctx ends. It
-// runs beside the steps, which may wait for a daemon that hangs.
-func (w *Worker) endSickSessions(ctx context.Context, s *service) {
-	var ender *sessions.Ender
-	var ordered time.Time
-	// Each agent has its own ticks, so the nodes of a store do not check it at the same moment.
-	for wait := w.host.Ticks.Until(decide.CountEvery); pause.For(ctx, wait); {
-		goal, _ := w.host.Goals.GoalOf(w.name)
-		all := w.health.Standings()
-		is := all[slices.Index(w.services, s)]
-		if wait = decide.CountEvery; !decide.EndsSickSessions(goal, is, all, time.Now()) {
-			ender, wait = nil, w.host.Ticks.Until(decide.CountEvery)
-			continue
-		}
-		if ender == nil {
-			ender, ordered = &sessions.Ender{Server: known.SessionProcesses(), Remote: true}, time.Now()
-		}
-		if err := w.endSickShare(ctx, s, is.Report, ender, ordered); err != nil && ctx.Err() == nil {
-			w.host.Log.Warn("sessions could not be ended", "service", s.name, "error", err)
-			wait = decide.EndWithin // each round costs a check
-		}
-	}
-}
-
-// endSickShare ends one round's share of the sessions, unless the check or probe passes again.
-func (w *Worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
-	endpoints := w.endpointsOf(s, r.GetPid())
-	count, err := w.sessionView().Remote(endpoints, int(r.GetSessions()))
-	if err != nil {
-		return err
-	}
-	asked, hangs := time.Now(), r.GetState() == v1.ServiceState_SERVICE_STATE_FAILING
-	if count == 0 || !w.failsAgain(ctx, s, hangs, ordered) {
-		return nil
-	}
-	if time.Since(asked) > pausedAfter {
-		return nil // the daemon may have recovered since
-	}
-	return ender.EndAll(ctx, endpoints, count, decide.EndWithin, func(most int) error {
-		// A sick daemon may be unable to say goodbye.
-		if resets := hangs && w.sessionView().CanReset(); resets || w.askToEndSessions(ctx, s, most) != nil {
-			return errors.ErrUnsupported
-		}
-		return nil
-	})
-}
-
-// failsAgain repeats the probe of a service that hangs, or else its check.
-func (w *Worker) failsAgain(ctx context.Context, s *service, hangs bool, ordered time.Time) bool {
-	ctx, cancel := context.WithTimeout(ctx, quickCheck)
-	defer cancel()
-	if hangs {
-		return !s.answersNow(ctx)
-	}
-	return s.health.FailsAgain(ctx, ordered)
 }
 
 // askToEndSessions lets the driver end sessions of s. It returns errors.ErrUnsupported if the

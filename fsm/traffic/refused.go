@@ -20,18 +20,25 @@ func (r *Rule) Refused(n *v1.Node, now time.Time) (all []*v1.RefusedService) {
 		if a.GetWanted() == v1.Wanted_WANTED_DRAINING && !replaceable {
 			continue
 		}
-		all = append(all, &v1.RefusedService{Service: service, EndSessions: replaceable && r.endsSessions(n, a, now)})
+		refusal := &v1.RefusedService{Service: service}
+		if replaceable {
+			r.orderEnd(refusal, n, a, now)
+		}
+		all = append(all, refusal)
 	}
 	return all
 }
 
-// endsSessions reports whether a sick service has failed for down_after, and the failure is its own.
-func (r *Rule) endsSessions(n *v1.Node, a *v1.Assignment, now time.Time) bool {
+// orderEnd says when the sessions of a sick service end, if the failure is its own. That is down_after from the
+// beginning of the fault. A hang begins seconds before members hear of it, and only the agent knows when. Members
+// count too, for an agent that is older or has restarted since.
+func (r *Rule) orderEnd(refusal *v1.RefusedService, n *v1.Node, a *v1.Assignment, now time.Time) {
 	since := health.FailsSince(a)
-	if since == nil || now.Sub(since.AsTime()) < r.Topology.GetPolicy().GetDownAfter().AsDuration() {
-		return false
+	if since == nil || !r.Peers.Confirmed(n, a.GetService()) || r.keepsClients(n, a.GetService()) {
+		return
 	}
-	return r.Peers.Confirmed(n, a.GetService()) && !r.keepsClients(n, a.GetService())
+	refusal.EndAfterDuration = r.Topology.GetPolicy().GetDownAfter()
+	refusal.EndSessions = now.Sub(since.AsTime()) >= refusal.GetEndAfterDuration().AsDuration()
 }
 
 // FailedChecks returns the number of failed checks among the services and stores of a node.

@@ -207,6 +207,8 @@ func TestSessionsEndOnlyAfterDownAfterAndWhileOthersCanTakeThem(t *testing.T) {
 		rule := New(Cluster{Nodes: nodes, Topology: &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}})
 		if got := rule.Refused(nodes[0], began.Add(c.age)); got[0].GetEndSessions() != c.want {
 			t.Errorf("%+v: %v", c, got)
+		} else if agentCounts := got[0].GetEndAfterDuration().AsDuration() == time.Minute; agentCounts == strings.HasPrefix(c.words, "dead") {
+			t.Errorf("%+v: the agent is told %v", c, got)
 		}
 	}
 }
@@ -291,7 +293,9 @@ func TestSessionsEndOnlyAfterAPeerHasPassedALaterCheck(t *testing.T) {
 	for known, want := range map[time.Duration]bool{-time.Second: false, 0: true} {
 		nodes := nodesOf("sick ready")
 		nodes[1].Reports[0].Signals = []*v1.Signal{{Name: health.Works, Value: health.True, Passed: true, KnownFailureTime: timestamppb.New(began.Add(known))}}
-		if got := New(Cluster{Nodes: nodes}).Refused(nodes[0], began.Add(time.Hour)); len(got) != 1 || got[0].GetEndSessions() != want {
+		topology := &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(time.Minute)}}
+		got := New(Cluster{Nodes: nodes, Topology: topology}).Refused(nodes[0], began.Add(time.Hour))
+		if len(got) != 1 || got[0].GetEndSessions() != want || (got[0].GetEndAfterDuration() != nil) != want {
 			t.Errorf("the peer knew a failure at %s: %v", known, got)
 		}
 	}

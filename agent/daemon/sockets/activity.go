@@ -20,6 +20,8 @@ type Connection struct {
 	Received, Sent uint64
 	// Silent is the time since the last data in either direction.
 	Silent time.Duration
+	// Unserved is the time since the server's last data, if Sent is not 0.
+	Unserved time.Duration
 	// Answered is true if the server has sent data after the client's last data.
 	Answered bool
 	// Pending is true if the server has not read, or the client has not acknowledged, some data.
@@ -110,6 +112,7 @@ func connectionsIn(pid int, in *netlink.Config, wanted func(Socket) bool) (found
 			sent, received := u32(info[lastSentAt:]), u32(info[lastReceivedAt:])
 			c.Received, c.Sent = u64(info[bytesReceivedAt:]), u64(info[bytesAckedAt:])+uint64(unacknowledged)
 			c.Silent = time.Duration(min(sent, received)) * time.Millisecond
+			c.Unserved = time.Duration(sent) * time.Millisecond
 			c.Unheard = time.Duration(min(received, u32(info[lastAcknowledgementAt:]))) * time.Millisecond
 			c.Unanswered = int(max(info[retransmitsAt], info[probesAt]))
 			c.Answered = sent < received || c.Received == 0

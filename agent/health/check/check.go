@@ -118,6 +118,8 @@ type State struct {
 	// Began is when the check began that gave this state. It is zero if no check has given a
 	// result since New.
 	Began time.Time
+	// Ended is when that check ended. It is zero while it still waits.
+	Ended time.Time
 	// Flaps counts how often the check failed again soon after a failure had ended.
 	Flaps int
 	// SlowerThan is not zero if the status is Works, but several recent checks took longer than this.
@@ -309,7 +311,7 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 	}
 	c.waitsSince.Store(nil)
 	now := time.Now()
-	state := State{Status: status, Err: err, Began: began}
+	state := State{Status: status, Err: err, Began: began, Ended: now}
 	if was := c.State(); status == Unknown && !checkpart.Skipped(err) && was.Began.IsZero() && c.history.Cause != "" {
 		// A check without a result does not end the failure from before the restart.
 		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", c.history.err(), err)}

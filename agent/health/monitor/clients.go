@@ -24,7 +24,7 @@ type clients struct {
 	// the result is known.
 	refuses, closing bool
 	// These are the times of decide.Standing.
-	closed, lastRefused, lastFault, lastShared time.Time
+	closed, lastRefused, lastFault, lastShared, faultBegan time.Time
 	// wasUnready is true if the service was not ready at its last announced report.
 	wasUnready bool
 	// isFound is true while the first agent of a host tests a service that ran before. Its caches are warm, so it
@@ -65,7 +65,7 @@ func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
 		Closed: s.closed, LastRefused: s.lastRefused, LastFault: s.lastFault,
-		LastShared: s.lastShared,
+		LastShared: s.lastShared, FaultBegan: s.faultBegan,
 	}
 }
 

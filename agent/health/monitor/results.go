@@ -96,7 +96,8 @@ func (s *Service) hurryChecks() {
 }
 
 // FailsAgain checks again, and waits for the result until ctx ends. It reports whether the newest result
-// is a failure of a check that began after the order to end sessions.
+// is a failure that is newer than the order to end sessions. A check that hangs fails only at its time limit.
+// So one that began before the order counts too, if the check after it does not pass before ctx ends.
 func (s *Service) FailsAgain(ctx context.Context, ordered time.Time) bool {
 	asked := time.Now()
 	s.m.mu.Lock()
@@ -107,7 +108,8 @@ func (s *Service) FailsAgain(ctx context.Context, ordered time.Time) bool {
 		updated, is := s.m.updated, s.checkState(time.Now())
 		s.m.mu.Unlock()
 		if ctx.Err() != nil || !is.Began.Before(asked) {
-			return report.ValueOf(is) == health.False && !is.Began.Before(ordered)
+			isNew := !is.Began.Before(ordered) || is.Ended.After(ordered) && is.Ended.Before(asked)
+			return report.ValueOf(is) == health.False && isNew
 		}
 		select {
 		case <-updated:

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -9,6 +10,7 @@ import (
 	"roster/agent/health/report"
 	"roster/internal/diagnosis"
 	"roster/internal/health"
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -67,6 +69,7 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 	if health.OfReport(s.report).MayLoseClients || health.OfReport(next).MayLoseClients {
 		s.lastFault = now
 	}
+	s.noteFault(next, now)
 	s.report = next
 	for _, signal := range next.GetSignals() {
 		s.earlier[signal.GetName()] = report.EntryOf(signal)
@@ -93,6 +96,21 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 	}
 	s.isFound = s.isFound && next.GetState() == starting && s.daemon.activity.Runs && s.daemon.started.IsZero()
 	s.announced, s.wasUnready = next, !ready && !s.isFound
+}
+
+// noteFault follows the beginning of the fault that the next report shows.
+func (s *Service) noteFault(next *v1.ServiceReport, now time.Time) {
+	wasReady := s.announced == s.report && !s.wasUnready && node.Serves(s.report)
+	switch {
+	case !health.OfReport(next).Sick:
+		s.faultBegan = time.Time{}
+	case !wasReady:
+	case next.GetCheckFailed():
+		s.faultBegan = cmp.Or(s.checkState(now).Began, now)
+	default:
+		// The time in a report has no monotonic part, so a later step of the clock would change its age.
+		s.faultBegan = now.Add(-max(0, now.Sub(next.GetChangeTime().AsTime())))
+	}
 }
 
 // awaitsCheck reports whether a service that has begun to answer still lacks the result of its first check.

@@ -51,6 +51,7 @@ func (s server) IdleCheck() func(context.Context) error { return s.idle }
 
 func (server) Endpoints([]*v1.ServiceClaim, int, int64) []*v1.Endpoint { return nil }
 func (server) Remote(_ []*v1.Endpoint, reported int) (int, error)      { return reported, nil }
+func (server) Mute([]*v1.Endpoint, time.Duration) bool                 { return true }
 func (server) CanReset() bool                                          { return false }
 
 // queueDriver also says, by domain, when the newest delivered message had arrived.

@@ -7,25 +7,25 @@ host mail-4 store=a
 host mail-5 store=a
 host mail-6 store=a
 host mail-7 store=a
-9s hang mail-1 for=17s service=imap
-9s hang mail-2 for=17.2s service=imap
-9s hang mail-3 for=17.4s service=imap
-59s hang mail-4 for=17.6s service=imap
-59s hang mail-5 for=17.8s service=imap
-59s hang mail-6 for=18s service=imap
-109s hang mail-1 for=18.2s service=imap
-109s hang mail-2 for=18.4s service=imap
-109s hang mail-3 for=18.6s service=imap
-159s hang mail-4 for=18.8s service=imap
-159s hang mail-5 for=19s service=imap
-159s hang mail-6 for=19.2s service=imap
-209s hang mail-1 for=19.4s service=imap
-209s hang mail-2 for=19.6s service=imap
-209s hang mail-3 for=19.8s service=imap
-259s hang mail-4 for=20s service=imap
-259s hang mail-5 for=20.2s service=imap
-259s hang mail-6 for=20.4s service=imap
-expect host mail-1 imap refused until=27s
+9s hang mail-1 for=9.8s service=imap
+9s hang mail-2 for=10s service=imap
+9s hang mail-3 for=10.2s service=imap
+59s hang mail-4 for=10.4s service=imap
+59s hang mail-5 for=10.6s service=imap
+59s hang mail-6 for=10.8s service=imap
+109s hang mail-1 for=11s service=imap
+109s hang mail-2 for=11.2s service=imap
+109s hang mail-3 for=11.4s service=imap
+159s hang mail-4 for=11.6s service=imap
+159s hang mail-5 for=11.8s service=imap
+159s hang mail-6 for=12s service=imap
+209s hang mail-1 for=12.2s service=imap
+209s hang mail-2 for=12.4s service=imap
+209s hang mail-3 for=12.6s service=imap
+259s hang mail-4 for=12.8s service=imap
+259s hang mail-5 for=13s service=imap
+259s hang mail-6 for=13.2s service=imap
+expect host mail-1 imap refused until=20s
 expect always working imap 7 from=43s until=58s
 -- t1 --
 name: t1

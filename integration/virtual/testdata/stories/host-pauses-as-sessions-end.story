@@ -7,30 +7,30 @@ host mail-4 store=a
 host mail-5 store=a
 host mail-6 store=a
 host mail-7 store=a
-9s hang mail-1 mail-2 mail-3 for=23s service=imap
-27s freeze-host mail-1 for=7s
-27.5s freeze-host mail-2 for=7s
-28s freeze-host mail-3 for=7s
-59s hang mail-4 mail-5 mail-6 for=23s service=imap
-77s freeze-host mail-4 for=7s
-77.5s freeze-host mail-5 for=7s
-78s freeze-host mail-6 for=7s
-109s hang mail-1 mail-2 mail-3 for=23s service=imap
-127s freeze-host mail-1 for=7s
-127.5s freeze-host mail-2 for=7s
-128s freeze-host mail-3 for=7s
-159s hang mail-4 mail-5 mail-6 for=23s service=imap
-177s freeze-host mail-4 for=7s
-177.5s freeze-host mail-5 for=7s
-178s freeze-host mail-6 for=7s
-209s hang mail-1 mail-2 mail-3 for=23s service=imap
-227s freeze-host mail-1 for=7s
-227.5s freeze-host mail-2 for=7s
-228s freeze-host mail-3 for=7s
-259s hang mail-4 mail-5 mail-6 for=23s service=imap
-277s freeze-host mail-4 for=7s
-277.5s freeze-host mail-5 for=7s
-278s freeze-host mail-6 for=7s
+9s hang mail-1 mail-2 mail-3 for=15.5s service=imap
+19.5s freeze-host mail-1 for=7s
+20s freeze-host mail-2 for=7s
+20.5s freeze-host mail-3 for=7s
+59s hang mail-4 mail-5 mail-6 for=15.5s service=imap
+69.5s freeze-host mail-4 for=7s
+70s freeze-host mail-5 for=7s
+70.5s freeze-host mail-6 for=7s
+109s hang mail-1 mail-2 mail-3 for=15.5s service=imap
+119.5s freeze-host mail-1 for=7s
+120s freeze-host mail-2 for=7s
+120.5s freeze-host mail-3 for=7s
+159s hang mail-4 mail-5 mail-6 for=15.5s service=imap
+169.5s freeze-host mail-4 for=7s
+170s freeze-host mail-5 for=7s
+170.5s freeze-host mail-6 for=7s
+209s hang mail-1 mail-2 mail-3 for=15.5s service=imap
+219.5s freeze-host mail-1 for=7s
+220s freeze-host mail-2 for=7s
+220.5s freeze-host mail-3 for=7s
+259s hang mail-4 mail-5 mail-6 for=15.5s service=imap
+269.5s freeze-host mail-4 for=7s
+270s freeze-host mail-5 for=7s
+270.5s freeze-host mail-6 for=7s
 expect host mail-1 imap refused until=27s
 expect host mail-4 imap refused from=59s until=77s
 expect always working imap 7 from=43s until=58s
