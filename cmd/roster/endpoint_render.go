@@ -71,7 +71,8 @@ time the config changes, it does these steps:
 2. If the test passes, it replaces the old file.
 3. It runs the shell command of --reload.
 
-While no member answers, the file stays as it is. See docs/operate/traffic.md.`,
+While no member answers, the file stays as it is, but temporary weights end. See
+docs/operate/traffic.md.`,
 		Example: `  roster endpoint render --format haproxy --https-cert /etc/haproxy/site.pem
   roster endpoint render --format haproxy --out /etc/haproxy/haproxy.cfg --watch \
     --check 'haproxy -c -f {file}' --reload 'systemctl reload haproxy'

@@ -49,6 +49,9 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 		if err == nil {
 			r.latest.Store(&file)
 			result, err = r.keeper.Install(ctx, file)
+		} else if file.Fallback != nil {
+			r.latest.Store(file.Fallback)
+			log.fallback(r.keeper.Install(ctx, *file.Fallback))
 		}
 		if ctx.Err() != nil {
 			return
@@ -67,6 +70,7 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
 	const failedLooks = 20 // a start or a reload of HAProxy takes less time
 	var silence render.Silence
+	var weights render.AgentWeights
 	failed := 0
 	for pause.For(ctx, render.LookEvery) {
 		file := r.latest.Load()
@@ -78,7 +82,7 @@ func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
 			r.unusable.Observe(*file, servers, time.Now())
 		}
 		ended, refused := silence.Act(ctx, *file, servers)
-		err = errors.Join(err, refused)
+		err = errors.Join(err, refused, weights.Act(ctx, *file, servers))
 		if failed++; err == nil {
 			failed = 0
 		} else if failed == failedLooks {
@@ -98,6 +102,17 @@ type renderLog struct {
 	begun   bool
 	// unreported is true while reports fail.
 	unreported bool
+	// unrestored is true while a fallback cannot be installed.
+	unrestored bool
+}
+
+func (l *renderLog) fallback(result render.Result, err error) {
+	if err == nil && result.Changed {
+		l.Warn("restored the normal weights, since the file is not current")
+	} else if err != nil && !l.unrestored {
+		l.Error("cannot restore the normal weights; trying again", "error", err)
+	}
+	l.unrestored = err != nil
 }
 
 func (l *renderLog) report(err error) {

@@ -49,13 +49,15 @@ func (r *Rule) backends() (all []*v1.Backend) {
 
 func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 	claim := node.Claim(n, service)
-	return &v1.BackendServer{
+	s := &v1.BackendServer{
 		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(), Software: node.Daemon(n, claim.GetDaemon()).GetSoftware(),
 		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(), AgentCapability: n.GetAgentCapability(),
 		Assigned: node.Assignment(n, service) != nil, Verdict: node.Verdict(n, service),
-		GetsClients: r.GetsClients(n, service), Weight: r.Weight(n, service, 0),
-		Trust: node.Daemon(n, claim.GetDaemon()).GetTrust(), Certificates: webCertificates(n, claim),
+		GetsClients: r.GetsClients(n, service),
+		Trust:       node.Daemon(n, claim.GetDaemon()).GetTrust(), Certificates: webCertificates(n, claim),
 	}
+	r.SetWeights(s, n, service, 0)
+	return s
 }
 
 // webCertificates returns what a balancer needs to verify a web service. It verifies no other service.

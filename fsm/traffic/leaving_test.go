@@ -40,6 +40,31 @@ func TestANodeThatLeavesLaterGetsFewClients(t *testing.T) {
 	}
 }
 
+func TestOnlyPlannedWorkAndLoadGiveATemporaryWeight(t *testing.T) {
+	nodes := nodesOf("ready ready ready sick sick sick sick")
+	for _, n := range nodes {
+		n.Capacity = 100
+	}
+	nodes[1].Capacity = 50
+	weights := func(rule *Rule, i int, load uint32) [2]uint32 {
+		var s v1.BackendServer
+		rule.SetWeights(&s, nodes[i], "imap", load)
+		return [2]uint32{s.GetWeight(), s.GetLastingWeight()}
+	}
+	calm := New(Cluster{Nodes: nodes})
+	planned := New(Cluster{Nodes: nodes, Leaves: func(node, _ string) bool { return node == nodes[1].GetId() }})
+	for name, c := range map[string][2][2]uint32{
+		"capacity":     {weights(calm, 1, 0), {50, 0}},
+		"load":         {weights(calm, 1, 25), {13, 50}},
+		"planned work": {weights(planned, 1, 0), {1, 50}},
+		"sick":         {weights(calm, 3, 25), {1, 0}},
+	} {
+		if c[0] != c[1] {
+			t.Errorf("%s: %v, want %v", name, c[0], c[1])
+		}
+	}
+}
+
 func TestNoNodeGetsMoreThanTwiceItsShareAndNoWeightCouldBeLower(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := nodesOf(strings.Repeat("ready ", rapid.IntRange(2, 30).Draw(t, "nodes")))

@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"roster/internal/health"
@@ -78,6 +79,10 @@ func (s *shares) lowered(weight uint64) uint64 {
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
 // A sick service that stays open beside a ready or silent one has the lowest weight.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
+	return r.weight(n, service, load, true)
+}
+
+func (r *Rule) weight(n *v1.Node, service string, load uint32, followsPlans bool) uint32 {
 	s := r.shares[health.GroupOf(n, service)]
 	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK
 	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)
@@ -88,10 +93,39 @@ func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 		return 1
 	case traits.Of(service).Sticky: // each change of a weight would move clients between working nodes
 		return uint32(s.full(n))
-	case s.leave == 0 || s.stay == 0:
-		return max(1, uint32(s.full(n))*cmp.Or(load, 100)/100)
+	case !followsPlans || s.leave == 0 || s.stay == 0:
+		return (uint32(s.full(n))*cmp.Or(load, 100) + 99) / 100 // rounding down would give the others too much
 	case health.Working(n, service) && r.Leaves(n.GetId(), service):
 		return uint32(s.lowered(s.full(n)))
 	}
 	return uint32(s.full(n))
+}
+
+// SetWeights gives a server its Weight. If planned work or load has lowered that, it also gets the weight
+// without them, since only a leader can end those.
+func (r *Rule) SetWeights(s *v1.BackendServer, n *v1.Node, service string, load uint32) {
+	s.Weight, s.LastingWeight = r.Weight(n, service, load), 0
+	if lasting := r.weight(n, service, 0, false); lasting != s.GetWeight() {
+		s.LastingWeight = lasting
+	}
+}
+
+// NormalWeight returns the weight that follows from the capacities alone.
+func (r *Rule) NormalWeight(n *v1.Node, service string) uint32 {
+	if s := r.shares[health.GroupOf(n, service)]; s != nil {
+		return uint32(s.full(n))
+	}
+	return 100
+}
+
+// Bounded raises a percent to which sessions lower a weight, so that no node gets more than twice its share.
+// mean is that of the percents of all nodes of the group, weighted by their capacities. A node with 100
+// gets 100/mean times its share, so the results have a mean of at least 50.
+//
+// For example, one of four equal nodes has 100, and the others have 0. Those get 34, and it gets half of the clients.
+func Bounded(percent, mean float64) uint32 {
+	if mean < 50 {
+		percent += (100 - percent) * (50 - mean) / (100 - mean)
+	}
+	return uint32(min(100, math.Ceil(percent)))
 }

@@ -156,6 +156,8 @@ func (w *world) followFile(api *client.Client, path judge.Path, f *file) {
 		w.locked(func() {
 			if err == nil {
 				f.load(path, parseServers(string(rendered.Text)))
+			} else if rendered.Fallback != nil {
+				f.load(path, parseServers(string(rendered.Fallback.Text)))
 			}
 		})
 	})

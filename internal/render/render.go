@@ -68,6 +68,8 @@ type File struct {
 	Notes []Note
 	// Risks are the unsafe parts that the file keeps or leaves out.
 	Risks []*v1.BalancerRisk
+	// Fallback is set only beside an error of Renderer.Watch. It is the last file without its temporary weights.
+	Fallback *File
 
 	// addresses are those from which the balancer reaches the nodes, if the file decides which ports it uses.
 	addresses []netip.Addr
@@ -86,6 +88,8 @@ type File struct {
 	checked, mayEnd []string
 	// ready has the service of each server that HAProxy should be able to use.
 	ready map[route]string
+	// lasting has the lasting weight of each server that gets its weight from its agent.
+	lasting map[route]int
 }
 
 // Note is something that the operator should know about a file.

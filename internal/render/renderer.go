@@ -34,19 +34,28 @@ type Renderer struct {
 	Limit func(context.Context) (context.Context, context.CancelFunc)
 }
 
-// Render returns the file for the backends that a member serves now.
+// Render returns the file for the backends that a member serves now. It has no temporary weights, since nothing
+// would end them.
 func (r Renderer) Render(ctx context.Context, conn grpc.ClientConnInterface) (File, error) {
-	limited, cancel := r.Limit(ctx)
-	defer cancel()
-	answer, err := v1.NewBackendServiceClient(conn).GetBackends(limited, &v1.GetBackendsRequest{Stale: r.Stale})
+	traffic, err := r.ask(ctx, conn)
 	if err != nil {
 		return File{}, err
 	}
-	traffic := answer.GetTraffic()
+	r.readLast()
+	return r.fileOf(ctx, withLastingWeights(traffic))
+}
+
+func (r Renderer) ask(ctx context.Context, conn grpc.ClientConnInterface) (*v1.Traffic, error) {
+	limited, cancel := r.Limit(ctx)
+	defer cancel()
+	answer, err := v1.NewBackendServiceClient(conn).GetBackends(limited, &v1.GetBackendsRequest{Stale: r.Stale})
+	return answer.GetTraffic(), err
+}
+
+func (r *Renderer) readLast() {
 	if r.Path != "" {
 		r.Options.Last, _ = os.ReadFile(r.Path) // there may be no file yet
 	}
-	return r.fileOf(ctx, traffic)
 }
 
 // fileOf returns the file after the trials that it depends on.
@@ -64,6 +73,7 @@ func (r Renderer) fileOf(ctx context.Context, traffic *v1.Traffic) (File, error)
 }
 
 // Watch renders the file after each change, until ctx ends. It passes each result to handle.
+// Beside an error, the file may have a Fallback, which handle must install.
 func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, handle func(File, error)) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -78,9 +88,11 @@ func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, hand
 			return nil
 		})
 	})
+	r.readLast()
+	temporary := loadTemporary(r.Path, r.Options.Last)
 	for {
 		began := time.Now()
-		file, err := r.Render(ctx, conn)
+		file, err := r.next(ctx, conn, temporary)
 		if ctx.Err() != nil {
 			return
 		}
@@ -97,4 +109,23 @@ func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, hand
 		case <-ctx.Done():
 		}
 	}
+}
+
+// next returns the next file of a watch.
+func (r Renderer) next(ctx context.Context, conn grpc.ClientConnInterface, t *temporary) (file File, err error) {
+	traffic, err := r.ask(ctx, conn)
+	if r.readLast(); err == nil {
+		file, err = r.fileOf(ctx, traffic)
+	}
+	if err == nil {
+		t.follow(traffic, r.Options.Last, file.Text)
+		return file, nil
+	}
+	if lasting := t.expired(); lasting != nil {
+		if fallback, failed := r.fileOf(ctx, lasting); failed == nil {
+			t.save(r.Options.Last, fallback.Text)
+			file.Fallback = &fallback
+		}
+	}
+	return file, err
 }

@@ -43,6 +43,8 @@ type Server struct {
 	Pinned          bool
 
 	proof proof
+	// lasting is Weight without a temporary change.
+	lasting uint32
 }
 
 // endpointKind says which endpoints a backend takes.
@@ -161,6 +163,7 @@ func newServer(s *v1.BackendServer, e *v1.Endpoint, region string) Server {
 		TLS: e.GetTls() == v1.Tls_TLS_IMPLICIT, Proxy: int(e.GetProxyProtocol()),
 		Assigned: s.GetAssigned(), Backup: region != "" && s.GetRegion() != region, Weight: s.GetWeight(),
 		GetsClients: s.GetGetsClients(), Clients: s.GetGetsClients() || s.GetVerdict() == v1.Verdict_VERDICT_SILENT,
+		lasting: cmp.Or(s.GetLastingWeight(), s.GetWeight()),
 	}
 	if s.GetVerdict() != v1.Verdict_VERDICT_UNSPECIFIED {
 		server.Verdict = enum.Word(s.GetVerdict())

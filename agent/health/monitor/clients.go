@@ -15,6 +15,9 @@ import (
 // fullWeightAfter is how long a service that has become ready takes to get its full weight.
 const fullWeightAfter = 30 * time.Second
 
+// loweredFor is how long a weight that members have lowered lasts without a leader.
+const loweredFor = 15 * time.Second
+
 // usualGreeting is how long a server may be silent on a new connection before balancers prefer other nodes.
 const usualGreeting = 2 * time.Second
 
@@ -99,8 +102,17 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 	return balancer.Answer{State: balancer.Down}
 }
 
-// weight returns the weight of a service that takes clients. That of the last acknowledgement counts,
-// however old it is.
+// orderedWeight returns the weight in the last acknowledgement. Without a leader, nobody would end a lowered one.
+// So the weight by capacity replaces it then, unless the service still has a fault that may be its reason.
+func (s *Service) orderedWeight() uint32 {
+	normal := s.m.ack.GetNormalWeights()[s.name()]
+	if normal > 0 && time.Since(s.m.led) >= loweredFor && !health.MayBeRefused(s.report) {
+		return normal
+	}
+	return cmp.Or(s.m.ack.GetWeights()[s.name()], 100)
+}
+
+// weight returns the weight of a service that takes clients.
 func (s *Service) weight() uint32 {
 	if s.standing().Impaired() || s.stalled() || s.late > 0 {
 		return 1 // if all nodes have this fault, their shares stay equal
@@ -109,7 +121,7 @@ func (s *Service) weight() uint32 {
 	if unheard := time.Since(s.m.acked) > decide.ConfirmedFor; unheard && health.MayBeRefused(s.report) {
 		return 1
 	}
-	full := time.Duration(min(cmp.Or(s.m.ack.GetWeights()[s.name()], 100), 100))
+	full := time.Duration(min(s.orderedWeight(), 100))
 	if traits.Of(s.name()).Sticky { // each step of a rising weight would move clients between working nodes
 		return uint32(full)
 	}

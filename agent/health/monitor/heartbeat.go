@@ -80,6 +80,9 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	newFailure := ack.GetFailedChecks() > 0 && m.ack.GetFailedChecks() == 0
 	workEnded := m.ack.GetDrained() && !ack.GetDrained()
 	m.ack, m.acked = ack, time.Now()
+	if ack.GetHasLeader() {
+		m.led = m.acked
+	}
 	// After a restore, a new time may be older than the last one.
 	if at := ack.GetFailureTime(); at != nil && !at.AsTime().Equal(m.failure) {
 		m.failure, m.failureHeard, newFailure = at.AsTime(), m.acked, true

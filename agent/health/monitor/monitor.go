@@ -43,6 +43,8 @@ type Monitor struct {
 	// ack is a member's last acknowledgement. It arrived at acked.
 	ack   *v1.HeartbeatAck
 	acked time.Time
+	// led is when the last acknowledgement with a leader arrived.
+	led time.Time
 	// failure is the last failure time that a member has sent. It first arrived at failureHeard.
 	failure, failureHeard time.Time
 }

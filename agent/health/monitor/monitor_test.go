@@ -47,6 +47,9 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 		var greeted func()
 		await := func() { greeted = m.AwaitGreeting(&v1.Endpoint{Service: "imap"}) }
 		ready := func(weight uint32) balancer.Answer { return balancer.Answer{State: balancer.Ready, Weight: weight} }
+		lowered := func(led bool) *v1.HeartbeatAck {
+			return &v1.HeartbeatAck{HasLeader: led, Weights: map[string]uint32{"imap": 15}, NormalWeights: map[string]uint32{"imap": 40}}
+		}
 		down, drain := balancer.Answer{State: balancer.Down}, balancer.Answer{State: balancer.Drain}
 		for _, step := range []struct {
 			name string
@@ -60,6 +63,8 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			{"its probe", func() { probe(serving) }, ready(10)},
 			{"half of the time", func() { time.Sleep(fullWeightAfter / 2) }, ready(50)},
 			{"a weight", func() { m.Hear(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
+			{"a temporary one", func() { m.Hear(lowered(true)); time.Sleep(loweredFor - time.Second) }, ready(15)},
+			{"a member without a leader", func() { m.Hear(lowered(false)); time.Sleep(time.Second) }, ready(40)},
 			{"a greeting in time", func() { await(); time.Sleep(usualGreeting / 2); greeted(); time.Sleep(time.Minute) }, ready(40)},
 			{"a late greeting", func() { await(); time.Sleep(2 * usualGreeting) }, ready(1)},
 			{"its arrival", func() { greeted() }, ready(40)},

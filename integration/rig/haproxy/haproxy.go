@@ -208,6 +208,17 @@ func (p *Proxy) AwaitFullWeight(service string, servers ...string) {
 	})
 }
 
+// Weight returns the weight of a server.
+func (p *Proxy) Weight(service, server string) int {
+	p.t.Helper()
+	servers, err := p.socket.Servers(p.t.Context())
+	i := slices.IndexFunc(servers, func(s statsocket.Server) bool { return s.Backend == service && s.Name == server })
+	if i < 0 {
+		p.t.Fatalf("HAProxy has no server %s/%s: %v", service, server, err)
+	}
+	return servers[i].Weight
+}
+
 // Avoids reports whether a server is down, drains, or has the lowest weight.
 func (p *Proxy) Avoids(service, server string) bool {
 	p.t.Helper()

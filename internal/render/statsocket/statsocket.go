@@ -35,7 +35,9 @@ type Server struct {
 	// AgentWait is how long HAProxy last waited for the agent in vain. It is 0 if the agent
 	// answered or refused the connection.
 	AgentWait time.Duration
-	Sessions  int
+	// AgentLost is true if the agent has not answered, for whatever reason.
+	AgentLost        bool
+	Sessions, Weight int
 }
 
 // Ask sends one command, and returns the answer.
@@ -68,6 +70,11 @@ func (s Socket) EndSessions(ctx context.Context, backend, server string) error {
 // MarkDown keeps new clients away from a server until it passes its next check.
 func (s Socket) MarkDown(ctx context.Context, backend, server string) error {
 	return s.order(ctx, "set server "+backend+"/"+server+" health down")
+}
+
+// SetWeight gives a server a weight, until its agent names another one.
+func (s Socket) SetWeight(ctx context.Context, backend, server string, weight int) error {
+	return s.order(ctx, fmt.Sprintf("set server %s/%s weight %d", backend, server, weight))
 }
 
 // order sends a command that has no output.
@@ -114,7 +121,8 @@ func parseServer(header, row []string) Server {
 		Failed: strings.HasPrefix(check, "L") && !strings.Contains(check, "OK"),
 	}
 	s.Unchecked = s.Up && check == "INI"
-	s.Fault = faultOf(s, text)
+	s.Fault, s.Weight = faultOf(s, text), number("weight")
+	s.AgentLost = slices.Contains([]string{"SOCKERR", "L4CON", "L4TOUT", "L7TOUT"}, text("agent_status"))
 	if strings.HasSuffix(text("agent_status"), "TOUT") {
 		s.AgentWait = time.Duration(max(1, number("agent_duration"))) * time.Millisecond
 	}

@@ -44,7 +44,7 @@ func (p Percents) lower(answer *v1.Traffic, rule *whatif.Traffic, state *fsm.Sta
 	for _, b := range answer.GetBackends() {
 		for _, server := range b.GetServers() {
 			if percent, has := p[[2]string{server.GetNode(), b.GetService()}]; has {
-				server.Weight = rule.Weight(state.Node(server.GetNode()), b.GetService(), percent)
+				rule.SetWeights(server, state.Node(server.GetNode()), b.GetService(), percent)
 			}
 		}
 	}
