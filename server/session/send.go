@@ -136,7 +136,7 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, n), Weights: map[string]uint32{},
+		Refused: c.hub.refusedServices(all.state, n), Weights: map[string]uint32{}, NormalWeights: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
 		QueueMove: node.RunningQueueMove(n), QueueTarget: queueTarget(all.state, n), QueueSources: c.hub.queueSources(all.state, n),
 	}
@@ -158,6 +158,9 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 		}
 		if weight := rule.Weight(n, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
 			c.acked.Weights[a.GetService()] = weight
+			if normal := rule.NormalWeight(n, a.GetService()); normal > weight {
+				c.acked.NormalWeights[a.GetService()] = normal
+			}
 		}
 	}
 	if revoked := all.state.RevokedMembers(); !slices.Equal(all.members, c.members) || !slices.Equal(revoked, c.revoked) {
