@@ -20,6 +20,7 @@ import (
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/site"
+	"roster/integration/rig/testmail"
 	filev1 "roster/proto/roster/file/v1"
 )
 
@@ -143,7 +144,8 @@ func (s *evenSite) evensOut(after string) {
 	if most := mostWithin(ends, 30*time.Second); most > s.crowd.size/10 {
 		t.Errorf("after %s, %d sessions ended within 30 s", after, most)
 	}
-	if s.way.hasWeights && 2*len(ends) > 3*fewest {
+	// After a reload only the weights steer, and with those an empty node is full when half of all sessions have ended.
+	if s.way.hasWeights && len(ends) > max(3*fewest/2, 6*s.crowd.size/10) {
 		t.Errorf("after %s, %d sessions ended, where %d suffice", after, len(ends), fewest)
 	}
 	if rude := slices.IndexFunc(ends, func(e end) bool { return !e.goodbye }); rude >= 0 {
@@ -220,6 +222,33 @@ func TestQuietSessionsMoveToANewNode(t *testing.T) {
 	}
 	s.allow(nodes, sessions)
 	s.evensOut("growth")
+}
+
+func TestLoweredWeightsLeaveNginxWithoutMembers(t *testing.T) {
+	require.Long(t)
+	t.Parallel() // it waits most of the time
+	const nodes, sessions = 3, 120
+	s := newEvenSite(t, ways["nginx"], nodes, sessions)
+	if s == nil {
+		return
+	}
+	untilFileHas := func(what, weight string, times int) {
+		slowly(t, 3*bound, what, func() error {
+			if text, err := os.ReadFile(filepath.Join(s.Dir, "nginx.conf")); strings.Count(string(text), ":143 weight="+weight+" ") != times {
+				return errors.Join(err, fmt.Errorf("the file is:\n%s", text))
+			}
+			return nil
+		})
+	}
+	s.allow(nodes, sessions)
+	untilFileHas("the full nodes have a lower weight", "25", 2)
+	for _, m := range s.Members {
+		m.Kill()
+	}
+	began := time.Now()
+	untilFileHas("all nodes have their normal weight", "100", nodes)
+	t.Logf("the weights were normal after %v", time.Since(began).Round(time.Second))
+	must(t, testmail.Visit(public, "ann"))
 }
 
 func TestAThousandSessionsEvenOut(t *testing.T) {

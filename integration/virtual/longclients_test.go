@@ -244,7 +244,18 @@ const miscounts fault = "its figure `sessions` is wrong"
 func (w *world) observeSessions(look *judge.Observation) {
 	c := w.story.Cluster
 	follows := cmp.Or(c.Via, story.ViaHAProxy) == story.ViaHAProxy || c.Via == story.ViaNginx
-	look.Long = judge.LongClients{Count: w.long.wanted, FollowWeights: follows, MostlyQuiet: c.Busy <= usualBusy}
+	look.Long = judge.LongClients{Count: w.long.wanted, FollowWeights: follows, Uncounted: c.Via == story.ViaNginx || w.hasUncounted(), MostlyQuiet: c.Busy <= usualBusy}
+}
+
+// hasUncounted reports whether the balancer was reloaded after a long session had begun.
+func (w *world) hasUncounted() bool {
+	f := w.paths.files[w.longPath()]
+	for _, all := range w.long.byStore {
+		if f != nil && slices.ContainsFunc(all, func(c *longClient) bool { return c.returns.IsZero() && c.file != f.version }) {
+			return true
+		}
+	}
+	return false
 }
 
 // addSessions adds how the long sessions are spread.
@@ -265,8 +276,11 @@ func (s sights) addSessions(look *judge.Observation, stores []string) {
 		}
 	}
 	for _, a := range look.Attempts {
+		perCapacity := func(node string) float64 { return float64(a.Weights[node]) / float64(look.Hosts[node].Capacity) }
 		for _, node := range a.Targets {
-			if a.Service == "imap" && 10*a.Weights[node] < slices.Max(slices.Collect(maps.Values(a.Weights))) {
+			isTwice := func(other string) bool { return perCapacity(other) >= 2*perCapacity(node) }
+			hasWeights := a.Path == judge.Agent || a.Path == judge.HAProxy || a.Path == judge.Nginx
+			if a.Service == "imap" && hasWeights && slices.ContainsFunc(a.Targets, isTwice) {
 				s.add("avoided", node, string(a.Path))
 			}
 		}

@@ -2,9 +2,12 @@ package load
 
 import (
 	"cmp"
+	"maps"
 	"math"
+	"slices"
 	"time"
 
+	"roster/fsm/traffic"
 	"roster/internal/health"
 	"roster/internal/load/metric"
 	"roster/internal/node"
@@ -71,16 +74,24 @@ func (b balance) next(nodes []*v1.Node, pools []*v1.Pool, sessions func(node, se
 				}
 			}
 		}
-		for _, peers := range byPool {
-			for _, p := range peers {
-				// Steps of 5 keep small changes away from the balancers.
-				if percent := uint32(5 * max(1, math.Round(20*p.factor/largest))); percent < 100 {
-					next.percents[p.nodeService] = max(percent, 100*leastFactor/mostFactor)
-				}
-			}
-		}
+		next.setPercents(slices.Concat(slices.Collect(maps.Values(byPool))...), largest)
 	}
 	return next
+}
+
+// setPercents turns the factors of a group into percents of the largest one.
+func (b balance) setPercents(peers []peer, largest float64) {
+	// Steps of 5 keep small changes away from the balancers.
+	percentOf := func(p peer) float64 { return max(5*math.Round(20*p.factor/largest), 100*leastFactor/mostFactor) }
+	var sum, capacity float64
+	for _, p := range peers {
+		sum, capacity = sum+percentOf(p)*p.capacity, capacity+p.capacity
+	}
+	for _, p := range peers {
+		if percent := (traffic.Bounded(percentOf(p), sum/capacity) + 4) / 5 * 5; percent < 100 {
+			b.percents[p.nodeService] = percent
+		}
+	}
 }
 
 // peersOf returns the ready nodes by group and pool. Those that keep their share, because they

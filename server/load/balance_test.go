@@ -48,7 +48,7 @@ func TestNewSessionsGoToTheEmptierNodes(t *testing.T) {
 		change         func([]*v1.Node)
 		sessions, want []float64
 	}{
-		"a new node":       {nil, []float64{1000, 1000, 0}, []float64{20, 20, 100}},
+		"a new node":       {nil, []float64{1000, 1000, 0}, []float64{30, 30, 100}},
 		"nearly even":      {nil, []float64{1050, 1000, 950}, []float64{100, 100, 100}},
 		"few sessions":     {nil, []float64{3, 1, 0}, []float64{100, 100, 100}},
 		"no figures":       {nil, []float64{1000, -1, -1}, []float64{100, 100, 100}},
@@ -89,6 +89,19 @@ func TestNoCountsTakeMoreThanFourFifthsOfAWeight(t *testing.T) {
 			if weights := stepWith(&b, nodes, sessions...); slices.Min(weights) < 20 || slices.Max(weights) != 100 {
 				t.Fatalf("the weights are %v", weights)
 			}
+		}
+	})
+}
+
+func TestNoCountsGiveANodeMoreThanTwiceItsShare(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		sessions := rapid.SliceOfN(rapid.SampledFrom([]float64{-1, 0, 1000, 1000, 1e15}), 1, 12).Draw(t, "sessions")
+		weights, sum := stepWith(new(balance), poolOf(len(sessions)), sessions...), 0.0
+		for _, weight := range weights {
+			sum += weight
+		}
+		if slices.Max(weights) > 2*sum/float64(len(weights)) {
+			t.Fatalf("the weights are %v", weights)
 		}
 	})
 }

@@ -18,7 +18,9 @@ type LongClients struct {
 	Count int
 	// FollowWeights is true if a balancer sends each to the node with the fewest sessions for its weight.
 	FollowWeights bool
-	MostlyQuiet   bool
+	// Uncounted is true if that balancer has forgotten sessions at a reload, or does so at each change of the weights.
+	Uncounted   bool
+	MostlyQuiet bool
 }
 
 // Shares compares the long sessions of each working node of a store with its share.
@@ -63,6 +65,24 @@ func (all Shares) misplaced() (sum float64) {
 		sum += s.off() / 2
 	}
 	return sum
+}
+
+// fewestEnds returns the fewest sessions that must end to give each node its share. A balancer that has forgotten
+// its sessions divides the clients by the weights alone, and those give no node more than twice its share.
+func (all Shares) fewestEnds(clients LongClients) float64 {
+	fewest, total := all.misplaced(), 0.0
+	if !clients.Uncounted {
+		return fewest
+	}
+	for _, s := range all {
+		total += s.has
+	}
+	for _, s := range all {
+		if s.has < s.fair {
+			fewest = max(fewest, (s.fair-s.has)/(mostTimesShare*s.fair/total))
+		}
+	}
+	return fewest
 }
 
 func (all Shares) sameNodes(other Shares) bool {

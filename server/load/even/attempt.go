@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/fsm/traffic"
+	"roster/internal/slice"
 	"roster/proto/enum"
 	"roster/proto/reasons"
 	peerv1 "roster/proto/roster/peer/v1"
@@ -23,8 +25,9 @@ const (
 	orderLasts = 20 * time.Second
 	// weightsWithin is how long a new weight takes to reach the file of a balancer, unless drain_delay is longer.
 	weightsWithin = 15 * time.Second
-	// fullPercent is the weight of the nodes that should get no more sessions. They take clients if the others fail.
-	fullPercent = 5
+	// leastPercent is the lowest weight of the nodes that should get no more sessions. They take clients if the
+	// others fail.
+	leastPercent = 5
 
 	// The first round is a trial. It is large enough to bring trialMoves clients to the nodes with room even
 	// without weights, and to show beside the usual changes of the figures.
@@ -61,6 +64,8 @@ type attempt struct {
 	// pace is the part of the largest round that the next one may have.
 	pace float64
 
+	// first is the spread at the beginning.
+	first  spread
 	credit float64
 	// best is the most even spread so far. It was seen at helped, when endedThen sessions had ended.
 	best      spread
@@ -78,7 +83,7 @@ type order struct{ most, keep uint32 }
 
 func begin(g Group, s spread, now time.Time) *attempt {
 	a := &attempt{
-		id: uint64(now.UnixNano()), pace: 1, credit: trial(s), best: s, helped: now.Add(g.weightsWithin()),
+		id: uint64(now.UnixNano()), pace: 1, first: s, credit: trial(s), best: s, helped: now.Add(g.weightsWithin()),
 		reported: map[string]counts{}, ended: map[string]uint32{},
 	}
 	a.steer(s, now)
@@ -189,8 +194,7 @@ func (a *attempt) moved(before, after spread) float64 {
 			arrived += a.gained(was, n.Node)
 		}
 	}
-	misplacedWithoutHelp := before.misplaced() * after.total / before.total
-	return min(arrived, misplacedWithoutHelp-after.misplaced())
+	return min(arrived, after.betterThan(before))
 }
 
 // gained returns how many more clients a node has. Those whose logins fail try again and again, and
@@ -210,11 +214,21 @@ func (a *attempt) beginRound(s spread, now time.Time) {
 	} else {
 		a.pace = min(a.pace*2, 1)
 	}
-	ends := s.giveUp(min(a.credit, max(1, a.pace*largestRound(s)), a.room(s)))
+	yield := a.yield(s)
+	ends := s.giveUp(min(a.credit, max(1, a.pace*largestRound(s)), a.room(s)/yield), yield)
 	a.round, a.began, a.earlier, a.orders = a.round+1, now, a.total, make(map[string]order)
 	for _, n := range s.givers() {
 		a.orders[n.ID] = order{most: ends[n.ID], keep: uint32(n.share)}
 	}
+}
+
+// yield returns the part of the ended sessions that has moved to the emptier nodes so far. It is 1 behind a balancer
+// that counts all sessions. Other ones send many clients back to the full nodes, so more sessions must end.
+func (a *attempt) yield(s spread) float64 {
+	if a.total.ended == 0 {
+		return 1
+	}
+	return min(1, max(s.betterThan(a.first)/float64(a.total.ended), s.partWithRoom()))
 }
 
 // room returns how many clients the receivers can get by their weights, before one of them is too full.
@@ -248,8 +262,12 @@ func (a *attempt) failure(g Group, s spread) *v1.Reason {
 
 // steering returns the weights and the orders. Receivers get an order too, since they count the slow logins.
 func (a *attempt) steering(g Group, now time.Time) (all []*peerv1.NodeSteering) {
+	full := a.fullPercent(g)
 	for _, n := range g.Nodes {
-		one := &peerv1.NodeSteering{Node: n.ID, Service: g.Service, Percent: a.percentOf(n.ID)}
+		one := &peerv1.NodeSteering{Node: n.ID, Service: g.Service, Percent: full}
+		if a.receivers[n.ID] {
+			one.Percent = 100
+		}
 		one.Order = &v1.SessionOrder{Service: g.Service, Attempt: a.id, Round: a.round, IdleDuration: durationpb.New(g.Idle)}
 		if own := a.orders[n.ID]; n.Keeps == nil && now.Sub(a.began) < orderLasts {
 			one.Order.Most, one.Order.Keep = own.most, own.keep
@@ -257,16 +275,26 @@ func (a *attempt) steering(g Group, now time.Time) (all []*peerv1.NodeSteering) 
 		all = append(all, one)
 	}
 	for _, id := range g.Uncounted {
-		all = append(all, &peerv1.NodeSteering{Node: id, Service: g.Service, Percent: a.percentOf(id)})
+		all = append(all, &peerv1.NodeSteering{Node: id, Service: g.Service, Percent: full})
 	}
 	return all
 }
 
-func (a *attempt) percentOf(node string) uint32 {
-	if len(a.receivers) == 0 || a.receivers[node] {
+// fullPercent returns the weight of the nodes that are not receivers. A receiver may be broken, so it gets at most
+// twice its share of the new clients. The result changes only with the nodes and the receivers.
+func (a *attempt) fullPercent(g Group) uint32 {
+	if len(a.receivers) == 0 {
 		return 100
 	}
-	return fullPercent
+	_, largest := traffic.Capacities(slice.Map(g.Nodes, func(n Node) uint32 { return uint32(n.Capacity) }))
+	receivers, all := 0.0, g.UncountedCapacity
+	for _, n := range g.Nodes {
+		capacity := min(n.Capacity, float64(largest))
+		if all += capacity; a.receivers[n.ID] {
+			receivers += capacity
+		}
+	}
+	return max(leastPercent, traffic.Bounded(0, 100*receivers/all))
 }
 
 func (a *attempt) progress(s spread) *v1.Reason {

@@ -41,8 +41,8 @@ func TestEachNodeGetsItsShareSlowlyAndOnce(t *testing.T) {
 		"a pool grows":            {leastSessions, []int{500, 500, 0, 0}, 400, 600},
 		"one node has all":        {leastSessions, []int{20, 0, 0, 0, 0}, 15, 16},
 		"one of many is empty":    {leastSessions, append(slices.Repeat([]int{210}, 20), 0), 160, 240},
-		"only weights steer":      {byWeight, []int{500, 500, 0}, 267, 400},
-		"one needs only a little": {byWeight, []int{400, 400, 200, 0}, 200, 350},
+		"only weights steer":      {byWeight, []int{500, 500, 0}, 267, 500},
+		"one needs only a little": {byWeight, []int{400, 400, 200, 0}, 200, 500},
 		"DNS":                     {atRandom, []int{500, 500, 0}, 267, 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -55,6 +55,55 @@ func TestEachNodeGetsItsShareSlowlyAndOnce(t *testing.T) {
 				t.Errorf("at the end: %v", w.last)
 			}
 		})
+	}
+}
+
+func TestNoNodeGetsMoreThanTwiceItsShareOfNewClients(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := newWorld(byWeight, rapid.SliceOfN(rapid.SampledFrom([]int{0, 150, 200, 200, 400}), 2, 12).Draw(t, "sessions")...)
+		capacity := 0.0
+		for _, h := range w.hosts {
+			h.Capacity = float64(rapid.SampledFrom([]int{100, 100, 50, 300}).Draw(t, "capacity"))
+			capacity += h.Capacity
+		}
+		for range 100 {
+			w.step()
+			weights := 0.0
+			for _, h := range w.hosts {
+				weights += h.weight()
+			}
+			for _, h := range w.hosts {
+				if h.weight()*capacity > 2*h.Capacity*weights {
+					t.Fatalf("%s gets too many clients: %v", h.ID, w.last.Steering)
+				}
+			}
+		}
+	})
+}
+
+func TestNodesWithoutACountAreAPartOfTheShares(t *testing.T) {
+	w := newWorld(leastSessions, 300, 0)
+	w.group.UncountedCapacity = 200
+	if w.run(time.Minute); w.hosts[0].percent != 34 {
+		t.Error(w.last.Steering)
+	}
+}
+
+// Each change of the weights is a reload of nginx. After it, only the weights steer.
+func TestWeightsAloneFillAnEmptyNodeSoonAndWithTwoChanges(t *testing.T) {
+	for _, full := range []int{1, 3, 8, 20} {
+		w := newWorld(byWeight, append(slices.Repeat([]int{200}, full), 0)...)
+		changes, began := 0, w.now
+		for range 7 * time.Minute / Every {
+			was := w.hosts[0].percent
+			if w.step(); w.hosts[0].percent != was {
+				changes++
+			}
+		}
+		t.Logf("beside %d nodes, %d sessions ended within %s", full, len(w.ends), w.ends[len(w.ends)-1].Sub(began))
+		if !w.within() || !slices.Equal(w.kinds(), succeeded) || changes != 2 {
+			t.Errorf("sessions %v after %d changes; events %v", w.sessions(), changes, w.events)
+		}
 	}
 }
 
@@ -111,7 +160,7 @@ func TestSessionsEndOnlyAfterTheSlowStartAndTheWeights(t *testing.T) {
 			t.Fatal("the weights changed in the slow start")
 		}
 		w.run(wait).wantEnded(t, 0, 0)
-		if w.hosts[0].percent != fullPercent || w.hosts[2].percent != 100 {
+		if w.hosts[0].percent != 25 || w.hosts[2].percent != 100 {
 			t.Error(w.last.Steering)
 		}
 		w.run(Every).wantEnded(t, 6, 6)

@@ -29,6 +29,8 @@ type Group struct {
 	// Nodes are those with the grade good and a count of their sessions. Uncounted are the other ones.
 	Nodes     []Node
 	Uncounted []string
+	// UncountedCapacity is that of the uncounted nodes that may get clients.
+	UncountedCapacity float64
 	// Version changes with the topology, and when one of Nodes comes, goes, restarts or is retried.
 	Version string
 	// Hold says why no session may end now, or is nil.
@@ -110,6 +112,9 @@ func (c *cluster) group(key health.Group, nodes []*v1.Node) Group {
 		counted, is := c.node(n, key.Service)
 		if !is {
 			g.Uncounted = append(g.Uncounted, n.GetId())
+			if health.Working(n, key.Service) {
+				g.UncountedCapacity += float64(n.GetCapacity())
+			}
 			continue
 		}
 		g.Nodes = append(g.Nodes, counted)

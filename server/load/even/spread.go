@@ -87,6 +87,11 @@ func (s spread) misplaced() (sum float64) {
 	return sum
 }
 
+// betterThan returns how many sessions fewer are misplaced than before, apart from a change of the load.
+func (s spread) betterThan(before spread) float64 {
+	return before.misplaced()*s.total/before.total - s.misplaced()
+}
+
 // needed returns the fewest sessions that must move to bring each node within aimedPart of its share.
 func (s spread) needed() float64 {
 	var excess, lack float64
@@ -106,16 +111,17 @@ func (s spread) partWithRoom() (sum float64) {
 }
 
 // giveUp decides how many sessions each node gives up, by its id. They are at most limit together.
-// Fuller nodes give up more, and none more than its surplus, rounded up.
-func (s spread) giveUp(limit float64) map[string]uint32 {
+// yield is the part of their clients that will not come back. Fuller nodes give up more, and none loses more than
+// its surplus, rounded up.
+func (s spread) giveUp(limit, yield float64) map[string]uint32 {
 	var surplus float64
 	for _, n := range s.givers() {
 		surplus += n.surplus()
 	}
-	all := min(math.Floor(limit), s.needed(), math.Round(surplus))
+	all := min(math.Floor(limit), math.Round(s.needed()/yield), math.Round(surplus/yield))
 	ends, left := make(map[string]uint32), all
 	for _, n := range s.givers() {
-		own := min(math.Ceil(all*n.surplus()/surplus), math.Ceil(n.surplus()), left)
+		own := min(math.Ceil(all*n.surplus()/surplus), math.Ceil(n.surplus()/yield), left)
 		if own > 0 {
 			ends[n.ID] = uint32(own)
 			left -= own

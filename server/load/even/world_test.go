@@ -106,16 +106,22 @@ func (w *world) step() {
 			h.Progress, h.old, h.round = &v1.SessionProgress{Attempt: s.GetOrder().GetAttempt()}, h.open, 0
 		}
 	}
-	for i, s := range w.last.Steering {
-		if h := w.hosts[i]; s.GetOrder().GetRound() != h.round && !h.busy {
-			h.round = s.GetOrder().GetRound()
-			w.end(h, min(int(s.GetOrder().GetMost()), h.old, h.open-int(s.GetOrder().GetKeep())))
+	// An agent takes turns, so it also sees the clients that have come back to its node.
+	const turns = 5
+	for turn := range turns {
+		for i, s := range w.last.Steering {
+			if h, most := w.hosts[i], int(s.GetOrder().GetMost()); s.GetOrder().GetRound() != h.round && !h.busy {
+				w.end(h, min((most+turn)/turns, h.old), int(s.GetOrder().GetKeep()))
+				if turn == turns-1 {
+					h.round = s.GetOrder().GetRound()
+				}
+			}
 		}
 	}
 }
 
-func (w *world) end(h *host, count int) {
-	for range count {
+func (w *world) end(h *host, most, keep int) {
+	for ; most > 0 && h.open > keep; most-- {
 		h.open, h.old = h.open-1, h.old-1
 		h.Progress.Ended++
 		w.ends = append(w.ends, w.now)
