@@ -43,7 +43,7 @@ type spread struct {
 	allowedAt time.Time
 	// unevenAt is when a node was last far from its share, and endedAt when a session last ended.
 	unevenAt, endedAt time.Time
-	// most and least are the misplaced sessions since the last change.
+	// most is the highest fewestEnds since the last change, and least the lowest number of misplaced sessions.
 	most, least float64
 	// ended counts the sessions since the last change, and inVain those since least was reached.
 	ended, inVain int
@@ -83,7 +83,7 @@ func (c *checker) noteSpread(store string) {
 	}
 	misplaced := shares.misplaced()
 	if !shares.sameNodes(s.shares) || c.isChanging() {
-		s.changedAt, s.most, s.least, s.ended, s.inVain = c.now, misplaced, misplaced, 0, 0
+		s.changedAt, s.most, s.least, s.ended, s.inVain = c.now, 0, misplaced, 0, 0
 	}
 	if misplaced < s.least-1 {
 		s.least, s.inVain = misplaced, 0
@@ -91,7 +91,7 @@ func (c *checker) noteSpread(store string) {
 	if !shares.Even() {
 		s.unevenAt = c.now
 	}
-	s.shares, s.most = shares, max(s.most, misplaced)
+	s.shares, s.most = shares, max(s.most, shares.fewestEnds(c.look.Long))
 }
 
 // isChanging reports whether the cluster has a fault, planned work, a new order or another load. A wrong figure
