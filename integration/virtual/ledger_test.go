@@ -82,6 +82,7 @@ func demands(t *v1.Topology, hosts []story.Host) judge.Topology {
 		Floors: map[judge.Part]int{}, DrainTimeouts: map[string]time.Duration{},
 		DrainDelay: policy.GetDrainDelay().AsDuration(), ReplaceAfter: policy.GetReplaceAfter().AsDuration(),
 		SafeModeMax:   policy.GetSafeModeMax().AsDuration(),
+		Canary:        policy.GetRollout().GetCanary() > 0,
 		Bake:          policy.GetRollout().GetBake().AsDuration(),
 		SafeModeAbove: int(policy.GetSafeModeAbove().GetValue()),
 		Repair:        policy.GetRepair() != v1.Automation_AUTOMATION_AUTO,

@@ -73,14 +73,32 @@ func (c *checker) bakeOfCanary() {
 		return
 	}
 	applied := c.changes[len(c.changes)-1]
-	isOfRollout := func(s Start) bool {
-		sets := c.sets[s.Node]
-		standsIn := len(sets) > 0 && slices.Contains(sets[len(sets)-1].StandIns, s.Service)
-		return !standsIn && !c.tries[s].began.Before(applied) && !slices.Contains(c.before.Maintenance.Back, s.Node)
-	}
-	if began := c.firstToServe(applied, isOfRollout); !began.IsZero() && c.now.Sub(applied) > Tick {
+	if began := c.firstToServe(applied, c.isOfRollout); !began.IsZero() && c.now.Sub(applied) > Tick {
 		c.mustHaveBaked("canary", "the canary", began, c.topology.Bake)
 	}
+}
+
+// isOfRollout reports whether a service was started under the last topology, and neither as a stand-in nor
+// after a maintenance.
+func (c *checker) isOfRollout(s Start) bool {
+	sets := c.sets[s.Node]
+	standsIn := len(sets) > 0 && slices.Contains(sets[len(sets)-1].StandIns, s.Service)
+	return !standsIn && !c.tries[s].began.Before(c.appliedAt) && !slices.Contains(c.before.Maintenance.Back, s.Node)
+}
+
+// canaryBakesSince returns when the present bake of a canary began, or the zero time. It follows from the
+// operator's file and from the services that began with it, whatever phase Roster gives the rollout.
+func (c *checker) canaryBakesSince() time.Time {
+	isFirstTopology := len(c.changes) < 2
+	if !c.topology.Canary || isFirstTopology || c.restored {
+		return time.Time{}
+	}
+	isCanary := func(s Start) bool { return c.isOfRollout(s) && c.tries[s].began.Sub(c.appliedAt) <= arrives }
+	began := c.firstToServe(c.appliedAt, isCanary)
+	if c.now.Sub(began) >= c.topology.Bake {
+		return time.Time{}
+	}
+	return began
 }
 
 // firstToServe returns when the first of some services began to answer after a time, or the zero time.

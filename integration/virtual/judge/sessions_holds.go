@@ -2,12 +2,13 @@ package judge
 
 import "time"
 
-// No session ends for its node's share during an outage, safe mode, a freeze or a maintenance, or without the
-// approval that the policy asks for.
+// No session ends for its node's share during an outage, safe mode, a freeze, a maintenance or the bake of a canary,
+// beside a fault that shows from outside, or without the approval that the policy asks for.
 
 type (
 	inMaintenance struct{}
 	outOfService  struct{ node string }
+	failsOutside  struct{ node string }
 )
 
 // noteHolds notes since when each hold lasts. Sessions end between two observations.
@@ -17,8 +18,12 @@ func (c *checker) noteHolds() {
 		c.since(inMaintenance{})
 	}
 	for node, h := range c.look.Hosts {
-		if i := h.Services["imap"]; i.Wants == Serving && i.State != Works {
+		switch i := h.Services["imap"]; {
+		case i.Wants != Serving:
+		case i.State != Works:
 			c.since(outOfService{node})
+		case c.look.Verified && (h.FailsUnseen || h.BansBalancer):
+			c.since(failsOutside{node})
 		}
 	}
 }
@@ -40,12 +45,16 @@ func (c *checker) keepsHolds(f Fact) {
 	if holds(c.periods[inMaintenance{}]) {
 		c.breaks(RuleSessions, "in-a-maintenance", "%s ends a session during a maintenance", f.Node)
 	}
+	if holds(c.canaryBakesSince()) && !c.excused(c.wrongClock) {
+		c.breaks(RuleSessions, "in-a-bake", "%s ends a session during the bake of a canary", f.Node)
+	}
 	if s := c.spreadOf(f.Store); c.topology.Rebalance != Auto && !c.isAllowed(s) && holds(later(s.assignedAt, c.appliedAt)) {
 		c.breaks(RuleSessions, "without-approval", "%s ends a session, and nobody has approved that", f.Node)
 	}
 	for _, node := range sortedKeys(c.look.Hosts) {
 		if c.look.Hosts[node].Store == f.Store {
 			c.waitsForOutage(f, node)
+			c.waitsForUnseenFault(f, node)
 		}
 	}
 }
@@ -65,5 +74,19 @@ func (c *checker) waitsForOutage(f Fact, peer string) {
 	blind := c.given(NoResult, c.look.Hosts[peer].LosesResults)
 	if !c.excused(append(c.timeToNotice(began, f.Service, peer), blind, c.members(), c.wrongClock)...) {
 		c.breaks(RuleSessions, "in-an-outage", "%s ends a session while %s fails", f.Node, peer)
+	}
+}
+
+// waitsForUnseenFault judges the end of a session while a peer passes its checks, and fails a verifier or a
+// balancer. The client could move to that peer.
+func (c *checker) waitsForUnseenFault(f Fact, peer string) {
+	began, fails := c.periods[failsOutside{peer}]
+	if !fails {
+		return
+	}
+	reportable := later(began, c.while(Rounds, "verifier", false).from)
+	reported := reportable.Add(Excuses[Rounds].Limit)
+	if !c.excused(ground{Rounds, reportable}, c.wrongClock) && !c.isNews(reported, f.Node) {
+		c.breaks(RuleSessions, "beside-an-unseen-fault", "%s ends a session while %s fails from outside", f.Node, peer)
 	}
 }

@@ -84,6 +84,36 @@ func TestAHoldStopsSessionsFromEndingOnceItsNewsHasArrived(t *testing.T) {
 	withSessions(withKey).looks(1, 70, 3, placed(oneIsEmpty)).at(50, freeze).givesUp(55, 1).breaksSessions(t, "under-a-freeze")
 }
 
+func TestNoSessionEndsDuringTheBakeOfACanary(t *testing.T) {
+	withCanary := func(t *Topology) { t.Canary, t.Bake = true, time.Minute }
+	// The topology of second 50 has a new service, which starts at the given second.
+	baking := func(start int, changes ...func(*Topology)) *builder {
+		newService := func(o *Observation) {
+			o.Hosts["n1"].Services["webdav"] = Instance{State: Works, Wants: Serving, Starts: time.Unix(int64(start), 0)}
+		}
+		return withSessions(withKey).looks(1, start+1, 3, placed(oneIsEmpty)).at(50, applied(1, changes...)).
+			looks(start+2, 130, 3, placed(oneIsEmpty, newService))
+	}
+	baking(50, withKey, withCanary).givesUp(100, 1).breaksSessions(t, "in-a-bake")
+	baking(50, withKey, withCanary).givesUp(115, 1).breaksSessions(t)
+	baking(50, withKey).givesUp(100, 1).breaksSessions(t)
+	baking(80, withKey, withCanary).givesUp(100, 1).breaksSessions(t)
+}
+
+func TestNoSessionEndsOnceAVerifierCanKnowThatAPeerFails(t *testing.T) {
+	failing := func(verified bool) *builder {
+		return withSessions(withKey).looks(1, 49, 3, placed(oneIsEmpty, func(o *Observation) { o.Verified = verified })).
+			looks(50, 100, 3, placed(oneIsEmpty, func(o *Observation) {
+				h := o.Hosts["n3"]
+				h.FailsUnseen = true
+				o.Hosts["n3"], o.Verified = h, verified
+			}))
+	}
+	failing(true).givesUp(88, 1).breaksSessions(t)
+	failing(true).givesUp(90, 1).breaksSessions(t, "beside-an-unseen-fault")
+	failing(false).givesUp(90, 1).breaksSessions(t)
+}
+
 func TestAnApprovalForSessionsEndsWithItsTopology(t *testing.T) {
 	approve := func(t *Topology) { t.Rebalance = Approve }
 	waiting := func() *builder { return withSessions(withKey, approve).looks(1, 70, 3, placed(oneIsEmpty)) }

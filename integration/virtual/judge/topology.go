@@ -15,8 +15,9 @@ type Topology struct {
 	DrainTimeouts            map[string]time.Duration
 	DrainDelay, ReplaceAfter time.Duration
 	SafeModeMax              time.Duration
-	// Bake is that of a canary.
-	Bake time.Duration
+	// Canary is true if a change must begin with a canary. Bake is that of a canary.
+	Canary bool
+	Bake   time.Duration
 	// SafeModeAbove is in percent.
 	SafeModeAbove     int
 	Repair, Rebalance Automation
