@@ -93,7 +93,8 @@ func (w *wave) failedTooLong(t *task) bool {
 
 // canaryHealthy reports whether the canary nodes are up, serve everything that they
 // should, and need no more moves. The parameter `was` is true if the canary was already
-// healthy. In that case, moves in progress on other nodes do not matter.
+// healthy. In that case, only a first start matters among the moves in progress on other nodes.
+// One can begin at any time: its host may have been down when it was ordered.
 func (w *wave) canaryHealthy(was bool) bool {
 	if slices.ContainsFunc(w.moves, func(m *v1.Move) bool { return m.GetCause() != v1.Cause_CAUSE_REPAIR }) {
 		return false
@@ -118,7 +119,11 @@ func (w *wave) canaryHealthy(was bool) bool {
 				return false
 			}
 			moves := t.phase == starting || t.phase == draining
-			if inCanary && (moves || t.serves() && t.phase != ready) || !was && moves && !w.repairs(t) {
+			if inCanary && (moves || t.serves() && t.phase != ready) {
+				return false
+			}
+			isUntried := t.phase == starting && !node.WasReady(h.Node, t.service)
+			if (isUntried || moves && !was) && !w.repairs(t) {
 				return false
 			}
 		}

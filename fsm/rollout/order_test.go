@@ -119,6 +119,26 @@ func TestACanaryThatIsNotWellAnyMoreIsWatchedAnew(t *testing.T) {
 	}
 }
 
+func TestAFirstStartOnAnotherNodeBeginsTheBakeAgain(t *testing.T) {
+	for _, hasServed := range []bool{false, true} {
+		c := replaced(t)
+		c.expect("start imap node-3, start imap node-4")
+		c.finish()
+		c.run()
+		c.restraints.Canary = &v1.Canary{Nodes: []string{"node-3"}, HealthyTime: stamp(c.now)}
+		other := c.node("node-4")
+		c.report(other, "imap", v1.ServiceState_SERVICE_STATE_STARTING)
+		other.Assignments[0].ChangeTime, other.Assignments[0].UnreadyTime = stamp(c.now), nil
+		if hasServed {
+			other.Assignments[0].UnreadyTime = stamp(c.now)
+		}
+		verdict := EvaluateCanary(c.view())
+		if beginsAgain := verdict != nil && verdict.GetHealthyTime() == nil; beginsAgain == hasServed {
+			t.Errorf("the service has served: %v, and the verdict is %v", hasServed, verdict)
+		}
+	}
+}
+
 func TestACanaryFailsByItsOwnNodesAlone(t *testing.T) {
 	for name, x := range map[string]struct {
 		do   func(c *cluster)

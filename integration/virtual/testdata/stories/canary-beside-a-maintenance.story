@@ -1,6 +1,5 @@
-# A canary begins while a maintenance drains a node, and two hosts are off. It passes although a service that
-# returned meanwhile has served for less than the bake.
-breaks work/short-bake/canary
+# A canary begins while a maintenance drains a node, and two hosts are off. One of them returns during the bake, with a
+# service that was ordered before and has never served there. That start begins the bake again.
 cluster imap smtp-inbound combined=yes latency=5ms round-trip=200 schema=5 seed=8 writes=yes
 host mail-1 region=b store=a zone=b1
 host mail-2 region=c store=a zone=c2
@@ -14,6 +13,9 @@ host mail-5 region=b store=a zone=b1
 48s power-off mail-2 mail-3 for=25s
 56s canary t3
 expect event node.down mail-2
+expect event service.ready mail-3 smtp-inbound from=73s until=80s
+expect never event canary.passed from=56s until=108s
+expect event canary.passed from=108s
 -- t1 --
 name: t1
 pools:
