@@ -177,6 +177,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.ApplyTopology.allow_end": {schema: schema.Sixth},
 	"roster.v1.Sender.has_ptr":                {schema: schema.Sixth},
 	"roster.v1.Node.settings_changes":         {schema: schema.Sixth},
+	"roster.v1.IncidentPeriod.other_effects":  {schema: schema.Sixth},
 	"roster.v1.TopologyRevision.schema":       {schema: schema.Sixth},
 
 	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},

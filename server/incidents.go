@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -50,7 +51,7 @@ type recorder struct {
 }
 
 func (r *recorder) observe(ctx context.Context) error {
-	unobserved := r.m.leaderSeen.note()
+	unobserved := r.m.leaderSeen.note(time.Now())
 	state := r.m.machine.State()
 	if state.Topology() == nil || state.RefuseNewerSchema(fsm.Command(&storev1.NoteIncident{})) != nil {
 		return nil
@@ -71,6 +72,7 @@ func (r *recorder) observe(ctx context.Context) error {
 	case unobserved > observeEvery*3/2:
 		r.tracker.NoLeader(now.Add(-unobserved), now)
 	}
+	r.tracker.OneEffect = state.Cluster().GetSchema() < schema.Sixth
 	r.tracker.Observe(r.status, state.Node, now)
 	for _, note := range r.tracker.Due(now, state.EventsCompleteSince().AsTime()) {
 		if _, err := r.m.proposeAsLeader(ctx, note); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/proto/pause"
+	"roster/server/moment"
 )
 
 const (
@@ -17,19 +18,19 @@ const (
 	saveSeenEvery  = 5 * time.Second
 )
 
-// leaderSeen has the last time at which this member knew a leader. If it leads next, the time since then
+// leaderSeen has the last time at which this member heard a leader. If it leads next, the time since then
 // is unknown. A calm cluster writes nothing to its log, so the log cannot tell.
 type leaderSeen struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
-// note records that there is a leader now. It returns the time since the last call.
-func (s *leaderSeen) note() time.Duration {
+// note records that there was a leader at a time. It returns how long before that there last was one.
+func (s *leaderSeen) note(at time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.last
-	s.last = time.Now()
+	s.last = moment.Later(before, at)
 	return s.last.Sub(before)
 }
 
@@ -53,7 +54,7 @@ func (m *Member) noteLeaders(ctx context.Context) error {
 	var saved time.Time
 	for pause.For(ctx, observeEvery) {
 		if leader, known := m.raft.Leader(); known && leader != m.identity.ID {
-			m.leaderSeen.note()
+			m.leaderSeen.note(m.raft.LeaderContact()) // Raft names a lost leader until its timeout
 		}
 		if last := m.leaderSeen.time(); last.Sub(saved) >= saveSeenEvery {
 			saved = last

@@ -1,9 +1,11 @@
 package virtual
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"roster/integration/virtual/judge"
@@ -48,13 +50,23 @@ func (w *world) readIncidents(zero time.Time) {
 			}
 			w.log.say("morning", "  %s %s", step.GetTime().AsTime().Format(time.TimeOnly), reasons.Text(step.GetMessage()))
 		}
-		for _, p := range slice.Map(i.GetPeriods(), periodOf) {
-			w.log.say("morning", "  from %.0fs, for %.0fs: %s", p.Start.Sub(zero).Seconds(), p.Length.Seconds(), p.Text)
+		for _, p := range i.GetPeriods() {
+			w.notePeriod(p, zero)
 		}
 		if i.GetKind() != v1.IncidentKind_INCIDENT_KIND_PLANNED {
 			w.log.noteIncident(i, zero)
 		}
 	}
+}
+
+func (w *world) notePeriod(p *v1.IncidentPeriod, zero time.Time) {
+	told, effects := periodOf(p), append([]*v1.Reason{p.GetEffect()}, p.GetOtherEffects()...)
+	w.checkTexts(effects...)
+	for _, effect := range effects {
+		w.log.happens("period", effect.GetCode(), cmp.Or(reasons.List(explain.Services(effect)), "-"))
+	}
+	text := strings.Join(reasons.Texts(effects), "; also: ")
+	w.log.say("morning", "  from %.0fs, for %.0fs: %s", told.Start.Sub(zero).Seconds(), told.Length.Seconds(), text)
 }
 
 func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
@@ -76,6 +88,7 @@ func (j *journal) noteIncident(i *v1.Incident, zero time.Time) {
 
 func periodOf(p *v1.IncidentPeriod) judge.Period {
 	told := judge.Period{Start: p.GetStartTime().AsTime(), Effect: effectOf(p.GetEffect())}
+	told.Others = slice.Map(p.GetOtherEffects(), effectOf)
 	told.Length, _ = explain.Length(p, time.Now())
 	if p.GetEndTime() != nil {
 		told.End = p.GetEndTime().AsTime()

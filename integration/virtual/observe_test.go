@@ -38,6 +38,7 @@ func (w *world) observe() {
 		Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()), Verified: w.stopVerifier != nil,
 	}
 	look.NoIncidents = w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 4
+	look.OneEffect = w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 6
 	w.observeMembers(look)
 	if look.Leader {
 		look.Leads = w.learnt.leader.name

@@ -247,6 +247,14 @@ func (n *Node) leading(ctx context.Context) (*leadership, error) {
 	return n.readyLeadership(ctx)
 }
 
+// LeaderContact returns when this follower last heard a leader. It is zero before Raft has started.
+func (n *Node) LeaderContact() time.Time {
+	if r := n.raft(); r != nil {
+		return r.LastContact()
+	}
+	return time.Time{}
+}
+
 // quietLeader is how long a follower with a long election timeout may hear nothing from its leader.
 // Its agents then still have the time to find another member before the default down_after.
 const quietLeader = 2 * time.Second

@@ -44,12 +44,15 @@ func Incident(look Look, r *v1.GetIncidentResponse) string {
 	head := []string{look.Paint.Bold(title), incidentState(look, i).String(), "began " + word.Time(i.GetStartTime())}
 	head = append(head, "lasted "+roughly(between(i.GetStartTime(), i.GetEndTime(), now)))
 	if returns(i) {
-		head = append(head, fmt.Sprintf("happened %d times", i.GetOccurrences()))
+		head = append(head, "happened "+times(i))
 	}
 	var out strings.Builder
 	look.flow(&out, "", head, " · ")
 	out.WriteString("\n")
 	look.text(&out, look.Paint.Bold("Users:  "), longEffect(i, now))
+	for _, effect := range otherEffects(i) {
+		look.text(&out, look.Paint.Bold("Also:   "), effect)
+	}
 	for _, cause := range i.GetCauses() {
 		look.text(&out, look.Paint.Bold("Cause:  "), reasons.Text(cause))
 	}
@@ -67,6 +70,16 @@ func Incident(look Look, r *v1.GetIncidentResponse) string {
 func returns(i *v1.Incident) bool {
 	return i.GetOccurrences() > 1 && i.GetKind() != v1.IncidentKind_INCIDENT_KIND_PLANNED
 }
+
+// times returns how often a fault has happened. Roster does not record each return of one that flaps at once.
+func times(i *v1.Incident) string {
+	if flaps(i) {
+		return fmt.Sprintf("at least %d times", i.GetOccurrences())
+	}
+	return fmt.Sprintf("%d times", i.GetOccurrences())
+}
+
+func flaps(i *v1.Incident) bool { return returns(i) && i.GetOccurrences() > 2 && i.GetEndTime() == nil }
 
 func timeline(look Look, r *v1.GetIncidentResponse) *table.Table {
 	t := look.table("TIME", ">AFTER", "BY", "WHAT")
@@ -91,7 +104,7 @@ func incidentState(look Look, i *v1.Incident) table.Styled {
 	switch {
 	case i.GetEndTime() != nil:
 		return table.Paint(look.Paint.Dim, "over")
-	case returns(i) && i.GetOccurrences() > 2:
+	case flaps(i):
 		return table.Paint(look.Paint.Warn, "flaps")
 	case !isActive:
 		return table.Paint(look.Paint.Warn, "ending")
@@ -175,6 +188,18 @@ func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	return text
 }
 
+// otherEffects returns what users noticed that the main effects of the periods do not tell, the worst first.
+func otherEffects(i *v1.Incident) (texts []string) {
+	all := slices.Concat(slice.Map(i.GetPeriods(), (*v1.IncidentPeriod).GetOtherEffects)...)
+	slices.SortStableFunc(all, func(a, b *v1.Reason) int { return explain.Harm(b) - explain.Harm(a) })
+	for _, text := range reasons.Texts(all) {
+		if !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
 // lesserLasted returns for how long clients failed beside the worst effect, if that was longer than the worst
 // effect itself. Otherwise it is empty.
 func lesserLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
@@ -226,7 +251,7 @@ func shortCause(look Look, i *v1.Incident) string {
 		text += ", and " + english.Count(more, "more cause")
 	}
 	if returns(i) {
-		text = fmt.Sprintf("%d times: %s", i.GetOccurrences(), text)
+		text = times(i) + ": " + text
 	} else if len(i.GetNodes()) == 1 && slices.ContainsFunc(i.GetObstacles(), explain.Flaps) {
 		text = "again and again: " + text
 	}

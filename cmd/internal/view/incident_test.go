@@ -1,6 +1,7 @@
 package view
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,14 @@ func TestEachCauseOfAnIncidentHasALineAndEachSecondOneOffset(t *testing.T) {
 		Steps:    []*v1.IncidentStep{{Time: at(2100)}, {Time: at(2900)}},
 	})
 	if len(rowsWith(got, 0, "Cause:")) != 2 || len(rowsWith(got, 1, "2s")) != 2 {
+		t.Error(got)
+	}
+}
+
+func TestAnIncidentNamesEachOtherEffectOnceAndDoubtsTheCountOfAFaultThatFlaps(t *testing.T) {
+	period := &v1.IncidentPeriod{OtherEffects: []*v1.Reason{reasons.New(reasons.EffectMayFail, "services", "webdav")}}
+	got := Incident(Look{}, &v1.GetIncidentResponse{Incident: &v1.Incident{Occurrences: 9, Periods: []*v1.IncidentPeriod{period, period}}})
+	if len(rowsWith(got, 0, "Also:")) != 1 || !strings.Contains(got, "at least 9 times") {
 		t.Error(got)
 	}
 }

@@ -15,6 +15,8 @@ type Period struct {
 	// Length is how long the effect is said to have lasted. It is less than the whole time if the period
 	// stands for several.
 	Length time.Duration
+	// Others are the effects on other users, at some time in the period.
+	Others []Effect
 }
 
 func (p Period) covers(at time.Time) bool { return Incident{Start: p.Start, End: p.End}.covers(at) }
@@ -42,7 +44,7 @@ func (c *checker) toldEffects() (all []Effect) {
 	for _, i := range c.h.Incidents {
 		for _, p := range i.Periods {
 			if p.covers(c.now) {
-				all = append(all, p.Effect)
+				all = append(append(all, p.Effect), p.Others...)
 			}
 		}
 		if i.Unknown && i.covers(c.now) {
@@ -73,6 +75,9 @@ func (c *checker) incidentAdmits(s suffering) {
 		cause := s.harm.String()
 		if slices.ContainsFunc(c.toldEffects(), func(e Effect) bool { return e.Harm >= s.harm }) {
 			cause = "beside-another-service"
+			if c.excused(c.given(OldSchema, c.look.OneEffect)) {
+				return
+			}
 		}
 		c.breaks(RuleIncidents, "understated/"+cause, "for %s, %s, and the incidents say %v", c.lasted(key), s.text, c.toldEffects())
 	}
@@ -107,16 +112,6 @@ func (c *checker) incidentBeginsWithSilence() {
 	c.untold = untold
 }
 
-// endsJustBeforeItsHarm reports whether a period is shorter than a heartbeat, and would be true one heartbeat later.
-func (c *checker) endsJustBeforeItsHarm(p Period) bool {
-	if p.End.IsZero() || p.Length >= c.h.Heartbeat {
-		return false
-	}
-	p.End = p.End.Add(c.h.Heartbeat)
-	_, most := c.boundsOf(p)
-	return most > 0
-}
-
 // lengths judges each period which says that clients failed.
 func (c *checker) lengths() {
 	if c.losesEvents || !c.wrongClock.from.IsZero() { // the times of its periods are not those of the world
@@ -124,14 +119,13 @@ func (c *checker) lengths() {
 	}
 	for _, i := range c.h.Incidents {
 		for _, p := range i.Periods {
+			c.inventsNoOthers(p)
 			if p.Harm < SomeFail {
 				continue
 			}
 			c.tally.Cases[RuleIncidents]++
 			least, most := c.boundsOf(p)
 			switch {
-			case most == 0 && c.endsJustBeforeItsHarm(p):
-				c.breaks(RuleIncidents, "too-early/"+p.Harm.String(), "clients had this harm only after %s: %s", p.End.Format(time.TimeOnly), p.Text)
 			case most == 0:
 				c.breaks(RuleIncidents, "invented/"+p.Harm.String(), "no client had this harm at %s: %s", p.Start.Format(time.TimeOnly), p.Text)
 			case p.End.IsZero(): // the event with its end may be due
@@ -140,6 +134,16 @@ func (c *checker) lengths() {
 			case p.Length < least:
 				c.breaks(RuleIncidents, "too-short/"+p.Harm.String(), "this lasted at least %s, not %s, from %s: %s", least, p.Length, p.Start.Format(time.TimeOnly), p.Text)
 			}
+		}
+	}
+}
+
+// inventsNoOthers judges the other effects of a period. They have no length.
+func (c *checker) inventsNoOthers(p Period) {
+	for _, other := range p.Others {
+		p.Effect = other
+		if _, most := c.boundsOf(p); other.Harm >= SomeFail && most == 0 {
+			c.breaks(RuleIncidents, "invented/other/"+p.Harm.String(), "no client had this harm after %s: %s", p.Start.Format(time.TimeOnly), p.Text)
 		}
 	}
 }

@@ -223,7 +223,7 @@ func (x *Incident) GetVersion() uint32 {
 	return 0
 }
 
-// IncidentPeriod is a time with one effect on users.
+// IncidentPeriod is a time with one main effect on users.
 type IncidentPeriod struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
@@ -231,7 +231,10 @@ type IncidentPeriod struct {
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	Effect  *Reason                `protobuf:"bytes,3,opt,name=effect,proto3" json:"effect,omitempty"`
 	// It stands for many periods, and has the worst of their effects.
-	Merged        bool `protobuf:"varint,4,opt,name=merged,proto3" json:"merged,omitempty"`
+	Merged bool `protobuf:"varint,4,opt,name=merged,proto3" json:"merged,omitempty"`
+	// What other users noticed at some time in this period, the worst first. Empty
+	// before schema 6.
+	OtherEffects  []*Reason `protobuf:"bytes,5,rep,name=other_effects,json=otherEffects,proto3" json:"other_effects,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +295,13 @@ func (x *IncidentPeriod) GetMerged() bool {
 		return x.Merged
 	}
 	return false
+}
+
+func (x *IncidentPeriod) GetOtherEffects() []*Reason {
+	if x != nil {
+		return x.OtherEffects
+	}
+	return nil
 }
 
 // IncidentStep is one line of a timeline.
@@ -671,13 +681,14 @@ const file_roster_v1_incident_proto_rawDesc = "" +
 	"\tobstacles\x18\n" +
 	" \x03(\v2\x11.roster.v1.ReasonR\tobstacles\x12\x12\n" +
 	"\x04keys\x18\v \x03(\tR\x04keys\x12\x18\n" +
-	"\aversion\x18\f \x01(\rR\aversion\"\xc5\x01\n" +
+	"\aversion\x18\f \x01(\rR\aversion\"\xfd\x01\n" +
 	"\x0eIncidentPeriod\x129\n" +
 	"\n" +
 	"start_time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12)\n" +
 	"\x06effect\x18\x03 \x01(\v2\x11.roster.v1.ReasonR\x06effect\x12\x16\n" +
-	"\x06merged\x18\x04 \x01(\bR\x06merged\"\xb5\x01\n" +
+	"\x06merged\x18\x04 \x01(\bR\x06merged\x126\n" +
+	"\rother_effects\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\fotherEffects\"\xb5\x01\n" +
 	"\fIncidentStep\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12+\n" +
 	"\amessage\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\amessage\x12\x14\n" +
@@ -751,24 +762,25 @@ var file_roster_v1_incident_proto_depIdxs = []int32{
 	8,  // 7: roster.v1.IncidentPeriod.start_time:type_name -> google.protobuf.Timestamp
 	8,  // 8: roster.v1.IncidentPeriod.end_time:type_name -> google.protobuf.Timestamp
 	9,  // 9: roster.v1.IncidentPeriod.effect:type_name -> roster.v1.Reason
-	8,  // 10: roster.v1.IncidentStep.time:type_name -> google.protobuf.Timestamp
-	9,  // 11: roster.v1.IncidentStep.message:type_name -> roster.v1.Reason
-	8,  // 12: roster.v1.ListIncidentsRequest.start_time:type_name -> google.protobuf.Timestamp
-	1,  // 13: roster.v1.ListIncidentsResponse.incidents:type_name -> roster.v1.Incident
-	8,  // 14: roster.v1.ListIncidentsResponse.complete_since_time:type_name -> google.protobuf.Timestamp
-	8,  // 15: roster.v1.ListIncidentsResponse.time:type_name -> google.protobuf.Timestamp
-	1,  // 16: roster.v1.GetIncidentResponse.incident:type_name -> roster.v1.Incident
-	3,  // 17: roster.v1.GetIncidentResponse.steps:type_name -> roster.v1.IncidentStep
-	8,  // 18: roster.v1.GetIncidentResponse.time:type_name -> google.protobuf.Timestamp
-	4,  // 19: roster.v1.IncidentService.ListIncidents:input_type -> roster.v1.ListIncidentsRequest
-	6,  // 20: roster.v1.IncidentService.GetIncident:input_type -> roster.v1.GetIncidentRequest
-	5,  // 21: roster.v1.IncidentService.ListIncidents:output_type -> roster.v1.ListIncidentsResponse
-	7,  // 22: roster.v1.IncidentService.GetIncident:output_type -> roster.v1.GetIncidentResponse
-	21, // [21:23] is the sub-list for method output_type
-	19, // [19:21] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	9,  // 10: roster.v1.IncidentPeriod.other_effects:type_name -> roster.v1.Reason
+	8,  // 11: roster.v1.IncidentStep.time:type_name -> google.protobuf.Timestamp
+	9,  // 12: roster.v1.IncidentStep.message:type_name -> roster.v1.Reason
+	8,  // 13: roster.v1.ListIncidentsRequest.start_time:type_name -> google.protobuf.Timestamp
+	1,  // 14: roster.v1.ListIncidentsResponse.incidents:type_name -> roster.v1.Incident
+	8,  // 15: roster.v1.ListIncidentsResponse.complete_since_time:type_name -> google.protobuf.Timestamp
+	8,  // 16: roster.v1.ListIncidentsResponse.time:type_name -> google.protobuf.Timestamp
+	1,  // 17: roster.v1.GetIncidentResponse.incident:type_name -> roster.v1.Incident
+	3,  // 18: roster.v1.GetIncidentResponse.steps:type_name -> roster.v1.IncidentStep
+	8,  // 19: roster.v1.GetIncidentResponse.time:type_name -> google.protobuf.Timestamp
+	4,  // 20: roster.v1.IncidentService.ListIncidents:input_type -> roster.v1.ListIncidentsRequest
+	6,  // 21: roster.v1.IncidentService.GetIncident:input_type -> roster.v1.GetIncidentRequest
+	5,  // 22: roster.v1.IncidentService.ListIncidents:output_type -> roster.v1.ListIncidentsResponse
+	7,  // 23: roster.v1.IncidentService.GetIncident:output_type -> roster.v1.GetIncidentResponse
+	22, // [22:24] is the sub-list for method output_type
+	20, // [20:22] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_incident_proto_init() }

@@ -20,21 +20,25 @@ type fault struct {
 	// key stays the same while the fault lasts, also when its cause becomes better known.
 	key string
 	// node may be empty.
-	node string
+	node     string
+	isMember bool
 	*origin
 	onset
 }
 
 // origin is what the faults of one finding share.
 type origin struct {
-	kind          v1.IncidentKind
-	cause, effect *v1.Reason
-	obstacles     []*v1.Reason
+	kind  v1.IncidentKind
+	cause *v1.Reason
+	// effects has at least one.
+	effects, obstacles []*v1.Reason
 	// signature is the result of signatureOf.
 	signature string
 	// firstStart means that some service may be starting for the first time.
 	firstStart bool
 }
+
+func (o *origin) effect() *v1.Reason { return explain.WorstEffect(o.effects...) }
 
 // serviceFaults all say that a node does not serve. One outage of a node goes through several of them.
 var serviceFaults = []string{
@@ -89,7 +93,7 @@ func (o *origin) patience() time.Duration {
 		return 15 * time.Second
 	case weight(o.cause) == 0, explain.Is(o.cause, reasons.NodeSuspect, reasons.ObservationUnknown, reasons.IncidentDrain):
 		return 5 * time.Second
-	case o.kind == Fault && explain.Is(o.effect, reasons.EffectNone, reasons.EffectUnknown):
+	case o.kind == Fault && explain.Is(o.effect(), reasons.EffectNone, reasons.EffectUnknown):
 		return 5 * time.Second
 	}
 	return 0
@@ -119,7 +123,7 @@ func faultsOf(s *v1.Status, f *v1.Finding, nodes Nodes) (all []fault) {
 	o := &origin{
 		kind:       Fault,
 		cause:      stored(f.GetCause()),
-		effect:     stored(explain.WorstEffect(f.GetEffects()...)),
+		effects:    slice.Map(f.GetEffects(), stored),
 		obstacles:  slice.Map(slice.Filter(f.GetActions(), isObstacle), stored),
 		signature:  signatureOf(f.GetCause(), nodes),
 		firstStart: startsFirst(s),
@@ -134,7 +138,7 @@ func faultsOf(s *v1.Status, f *v1.Finding, nodes Nodes) (all []fault) {
 		all = append(all, fault{key: class + " " + node, node: node, origin: o})
 	}
 	for _, member := range about.GetMembers() {
-		all = append(all, fault{key: "member " + member, origin: o})
+		all = append(all, fault{key: "member " + member, isMember: true, origin: o})
 	}
 	if len(all) == 0 {
 		all = append(all, fault{key: o.cause.GetCode() + " " + cmp.Or(about.GetPool(), about.GetStore(), about.GetOther()), origin: o})
@@ -180,15 +184,15 @@ func isObstacle(action *v1.Reason) bool {
 
 // plannedWork returns the running maintenance, and the drains beside it. Their harm to users is a fault.
 func plannedWork(s *v1.Status) (all []fault) {
-	m, none := s.GetMaintenance(), reasons.New(reasons.EffectNone)
+	m, none := s.GetMaintenance(), []*v1.Reason{reasons.New(reasons.EffectNone)}
 	if m.GetState() == maintenance.Running {
 		cause := reasons.With(reasons.New(reasons.IncidentMaintenance, "count", reasons.Number(len(m.GetNodes())), "actor", m.GetActor()), m.GetReason())
-		all = append(all, fault{key: "maintenance " + reasons.Number(m.GetId()), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effect: none}})
+		all = append(all, fault{key: "maintenance " + reasons.Number(m.GetId()), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effects: none}})
 	}
 	for _, row := range s.GetNodes() {
 		if isDrained(row) && maintenance.Find(m, row.GetId()) == nil {
 			cause := reasons.New(reasons.IncidentDrain, "nodes", row.GetId())
-			all = append(all, fault{key: "drain " + row.GetId(), node: row.GetId(), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effect: none}})
+			all = append(all, fault{key: "drain " + row.GetId(), node: row.GetId(), origin: &origin{signature: cause.GetCode(), kind: Planned, cause: cause, effects: none}})
 		}
 	}
 	return all

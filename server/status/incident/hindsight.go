@@ -85,14 +85,14 @@ func (t *Tracker) onsetOf(f fault, now time.Time) onset {
 	return o
 }
 
-func (o *origin) isDoubt() bool { return o.effect.GetCode() == reasons.EffectUnknown }
+func (o *origin) isDoubt() bool { return o.effect().GetCode() == reasons.EffectUnknown }
 
 // settleDoubts replaces the time in which Roster could not tell the effect, if those nodes are now known to fail.
 // Their clients have failed meanwhile. present is the effect that status has now.
 func (i *tracked) settleDoubts(present *v1.Reason, now time.Time) {
 	began := now
 	var services []string
-	onlySilent := true
+	anySilent := false
 	for at, f := range i.faults {
 		if !f.inDoubt || f.isDoubt() {
 			continue
@@ -101,7 +101,7 @@ func (i *tracked) settleDoubts(present *v1.Reason, now time.Time) {
 		hasFailed := explain.Is(f.cause, reasons.NodeDown, reasons.UserHostLost, reasons.DaemonFails)
 		if hasFailed && now.Sub(f.began) < longestDoubt {
 			began, services = moment.Earlier(began, f.began), append(services, usedServices(f.record)...)
-			onlySilent = onlySilent && isSilence(f.cause)
+			anySilent = anySilent || isSilence(f.cause)
 		}
 	}
 	if !began.Before(now) {
@@ -116,11 +116,11 @@ func (i *tracked) settleDoubts(present *v1.Reason, now time.Time) {
 		}
 		return
 	}
-	effect := reasons.New(reasons.EffectMayFail, "services", reasons.List(problems.Sorted(services)), unlessAgent, reasons.Flag(onlySilent))
-	if isWorse := isActive(i.Incident) && explain.Harm(last.GetEffect()) > explain.Harm(effect); !isWorse {
+	effect := reasons.New(reasons.EffectMayFail, "services", reasons.List(problems.Sorted(services)), unlessAgent, reasons.Flag(anySilent))
+	if !isActive(i.Incident) {
 		setEffect(i.Incident, effect, now)
-		backdate(i.Incident, began)
 	}
+	backdate(i.Incident, effect, began)
 }
 
 // usedServices returns the services of a node that had clients, by its last report.

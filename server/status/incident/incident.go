@@ -77,10 +77,11 @@ func Interrupt(i, gap *v1.Incident) {
 		return
 	}
 	last, worst := lastPeriod(i), i.GetEffect()
-	before := last.GetEffect()
+	before, others := last.GetEffect(), last.GetOtherEffects()
 	setEffect(i, gap.GetEffect(), moment.Later(gap.GetStartTime().AsTime(), last.GetStartTime().AsTime()))
 	if gap.GetEndTime() != nil {
 		setEffect(i, before, gap.GetEndTime().AsTime()) // until the agents have reported again
+		addOthers(lastPeriod(i), others)
 	}
 	i.Effect = worst
 }

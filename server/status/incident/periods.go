@@ -3,9 +3,9 @@ package incident
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/explain"
@@ -31,7 +31,7 @@ func lastPeriod(i *v1.Incident) *v1.IncidentPeriod {
 // isActive reports whether an incident has a problem now. One that has none is over only after a quiet time.
 func isActive(i *v1.Incident) bool { return lastPeriod(i) != nil && lastPeriod(i).GetEndTime() == nil }
 
-// setEffect records what users notice from some time on.
+// setEffect records what users notice from some time on. Another effect begins a new period.
 func setEffect(i *v1.Incident, effect *v1.Reason, at time.Time) {
 	last := lastPeriod(i)
 	if wasQuiet := !isActive(i) && at.After(last.GetEndTime().AsTime()); wasQuiet {
@@ -41,12 +41,12 @@ func setEffect(i *v1.Incident, effect *v1.Reason, at time.Time) {
 		i.Occurrences++
 	}
 	i.EndTime, i.Effect = nil, worse(i.GetEffect(), effect)
-	if isActive(i) && last.GetEffect().GetCode() == effect.GetCode() {
+	if isActive(i) && sameEffect(last.GetEffect(), effect) {
 		last.Effect = worse(last.GetEffect(), effect)
 		return
 	}
 	endPeriod(i, at)
-	if len(i.GetPeriods()) >= mostPeriods {
+	for len(i.GetPeriods()) >= mostPeriods {
 		mergePeriods(i)
 	}
 	i.Periods = append(i.Periods, &v1.IncidentPeriod{StartTime: timestamppb.New(at), Effect: effect})
@@ -58,31 +58,55 @@ func endPeriod(i *v1.Incident, at time.Time) {
 	}
 }
 
-// backdate lets the present period begin earlier, in place of lesser effects. It stays after the last recovery.
-func backdate(i *v1.Incident, from time.Time) {
-	last := lastPeriod(i)
-	for from.Before(last.GetStartTime().AsTime()) && len(i.GetPeriods()) > 1 {
-		at := len(i.GetPeriods()) - 2
-		before := i.Periods[at]
-		isAsBad := explain.Harm(before.GetEffect()) >= explain.Harm(last.GetEffect())
-		switch {
-		case isAsBad, before.GetMerged(), before.GetEffect().GetArgs()[recovery] != "":
-			last.StartTime = timestamppb.New(moment.Later(from, before.GetEndTime().AsTime()))
-			return
-		case before.GetStartTime().AsTime().Before(from):
-			before.EndTime, last.StartTime = timestamppb.New(from), timestamppb.New(from)
-		default:
-			last.StartTime, i.Periods = before.GetStartTime(), slices.Delete(i.Periods, at, at+1)
-		}
+// sameMoment is the time within which Roster cannot order two faults. Each began at some time after a heartbeat.
+const sameMoment = 2 * time.Second
+
+// backdate records that users have had an effect since an earlier time, in addition to what the periods say.
+// It stays after the last recovery.
+func backdate(i *v1.Incident, effect *v1.Reason, from time.Time) {
+	first := len(i.GetPeriods()) - 1
+	for first > 0 && from.Before(i.Periods[first].GetStartTime().AsTime()) && !endsOccurrence(i.Periods[first-1]) {
+		first--
 	}
-	if from.Before(last.GetStartTime().AsTime()) {
-		last.StartTime, i.StartTime = timestamppb.New(from), timestamppb.New(from)
+	if first > 0 {
+		from = moment.Later(from, i.Periods[first-1].GetEndTime().AsTime())
+	}
+	p, at := i.Periods[first], timestamppb.New(from)
+	switch later := from.Sub(p.GetStartTime().AsTime()); {
+	case later >= sameMoment:
+		before := proto.CloneOf(p)
+		before.EndTime, p.StartTime = at, at
+		i.Periods = slices.Insert(i.Periods, first, before)
+		first++
+	case later <= -sameMoment:
+		i.Periods = slices.Insert(i.Periods, first, &v1.IncidentPeriod{StartTime: at, EndTime: p.GetStartTime()})
+	case later < 0:
+		p.StartTime = at
+	}
+	for _, p := range i.Periods[first:] {
+		addEffects(p, effect)
+	}
+	joinEqualPeriods(i)
+	i.StartTime = timestamppb.New(moment.Earlier(i.GetStartTime().AsTime(), i.Periods[0].GetStartTime().AsTime()))
+	i.Effect = worse(i.GetEffect(), effect)
+}
+
+// joinEqualPeriods makes one period of those that follow each other, and have the same effect.
+func joinEqualPeriods(i *v1.Incident) {
+	for at := len(i.GetPeriods()) - 1; at > 0; at-- {
+		before, p := i.Periods[at-1], i.Periods[at]
+		if !endsOccurrence(before) && !p.GetMerged() && sameEffect(before.GetEffect(), p.GetEffect()) {
+			before.EndTime = p.GetEndTime()
+			addEffects(before, effectsOf(p)...)
+			before.Effect = withArgument(before.GetEffect(), recovery, p.GetEffect().GetArgs()[recovery])
+			i.Periods = slices.Delete(i.Periods, at, at+1)
+		}
 	}
 }
 
 // takeBack forgets the effects after a time. It keeps earlier occurrences, and at least one period.
 func takeBack(i *v1.Incident, after time.Time) {
-	for len(i.GetPeriods()) > 1 && !lastPeriod(i).GetStartTime().AsTime().Before(after) && !beginsOccurrence(i) {
+	for len(i.GetPeriods()) > 1 && !lastPeriod(i).GetStartTime().AsTime().Before(after) && !endsOccurrence(i.Periods[len(i.Periods)-2]) {
 		i.Periods = i.Periods[:len(i.Periods)-1]
 	}
 	if last := lastPeriod(i); isActive(i) || last.GetEndTime().AsTime().After(after) && !last.GetMerged() {
@@ -91,10 +115,9 @@ func takeBack(i *v1.Incident, after time.Time) {
 	findWorst(i)
 }
 
-// beginsOccurrence reports whether the last of several periods follows a recovery, or a merged one.
-func beginsOccurrence(i *v1.Incident) bool {
-	before := i.Periods[len(i.Periods)-2]
-	return before.GetMerged() || before.GetEffect().GetArgs()[recovery] != ""
+// endsOccurrence reports whether a recovery follows a period, or may lie within it.
+func endsOccurrence(p *v1.IncidentPeriod) bool {
+	return p.GetMerged() || p.GetEffect().GetArgs()[recovery] != ""
 }
 
 func findWorst(i *v1.Incident) {
@@ -120,6 +143,7 @@ func mergePeriods(i *v1.Incident) {
 	}
 	effect = withArgument(effect, explain.Lasted, duration.Seconds(lasted))
 	effect = withArgument(effect, recovery, last.GetEffect().GetArgs()[recovery])
+	before.OtherEffects = besides(effect, slices.Concat(effectsOf(before), effectsOf(last)))
 	before.EndTime, before.Effect, before.Merged = last.GetEndTime(), effect, true
 }
 
@@ -139,24 +163,4 @@ func withArgument(r *v1.Reason, name, value string) *v1.Reason {
 		delete(args, name)
 	}
 	return &v1.Reason{Code: r.GetCode(), Args: args, Details: r.GetDetails()}
-}
-
-// worse returns the worse of two effects. Of two with one code, it returns one that covers both.
-func worse(a, b *v1.Reason) *v1.Reason {
-	if a.GetCode() != b.GetCode() {
-		return explain.WorstEffect(a, b)
-	}
-	if share(b) > share(a) {
-		return b
-	}
-	both := withNames(a, b, "services", "stores", "nodes")
-	if b.GetArgs()[unlessAgent] == "" { // the effect is certain now
-		both = withArgument(both, unlessAgent, "")
-	}
-	return both
-}
-
-func share(effect *v1.Reason) int {
-	percent, _ := strconv.Atoi(effect.GetArgs()["percent"]) // most effects have none
-	return percent
 }

@@ -1,20 +1,27 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"roster/internal/explain"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
+	"roster/server/status/problems"
 )
 
 // A node whose agent restarts looks like a lost host. This file corrects the effect once the node is back.
 
 // unlessAgent is the argument of an effect that is not true if only the agent of a silent node is away.
 const unlessAgent = "down"
+
+func isGuess(effect *v1.Reason) bool { return effect.GetArgs()[unlessAgent] != "" }
 
 // silence is a time in which a node of an incident was not heard.
 type silence struct {
@@ -57,7 +64,7 @@ func (i *tracked) excuseRestarts(nodes Nodes, now time.Time) {
 		}
 	}
 	if isNews {
-		i.correctPeriods()
+		i.correctPeriods(now)
 	}
 	// An ended silence matters only beside one that is not judged yet.
 	if !slices.ContainsFunc(i.silences, func(s *silence) bool { return s.ended.IsZero() || !s.isReal && !s.isRestart }) {
@@ -76,28 +83,39 @@ func (s *silence) judge(n *v1.Node) {
 	}
 }
 
-func (i *tracked) correctPeriods() {
+// longestUnchecked is how long a daemon that kept running counts as working, although no agent checked it.
+const longestUnchecked = 15 * time.Second
+
+// correctPeriods takes back what rested on the guess that hosts were lost. A daemon that kept running may still
+// have failed its clients, for example without its store. So a long time with clients on it is unknown.
+func (i *tracked) correctPeriods(now time.Time) {
 	hasOtherCause := i.hadOtherCause || slices.ContainsFunc(i.GetCauses(), isOtherThanSilence)
 	for _, p := range i.GetPeriods() {
 		overlapping := slice.Filter(i.silences, func(s *silence) bool { return s.overlaps(p) })
 		mayBeReal := slices.ContainsFunc(overlapping, func(s *silence) bool { return !s.isRestart })
-		beganInSilence := slices.ContainsFunc(overlapping, func(s *silence) bool { return !p.GetStartTime().AsTime().Before(s.began) })
-		switch {
-		case !beganInSilence, mayBeReal, p.GetMerged():
-		case !hasOtherCause:
-			replaceEffect(p, reasons.EffectNone)
-		case p.GetEffect().GetArgs()[unlessAgent] != "":
-			replaceEffect(p, reasons.EffectUnknown) // it may have hidden a lesser effect of the other cause
+		if len(overlapping) == 0 || mayBeReal || p.GetMerged() {
+			continue
 		}
+		isOfSilence := func(effect *v1.Reason) bool { return !hasOtherCause || isGuess(effect) }
+		p.OtherEffects = slices.DeleteFunc(p.OtherEffects, isOfSilence)
+		beganInSilence := slices.ContainsFunc(overlapping, func(s *silence) bool { return !p.GetStartTime().AsTime().Before(s.began) })
+		if !beganInSilence || !isOfSilence(p.GetEffect()) {
+			continue
+		}
+		end := cmp.Or(p.GetEndTime(), timestamppb.New(now)).AsTime()
+		isLate := slices.ContainsFunc(overlapping, func(s *silence) bool { return end.Sub(s.began) > longestUnchecked })
+		keptClients := explain.Harm(p.GetEffect()) >= explain.HarmOfCode(reasons.EffectUnknown)
+		corrected := reasons.New(reasons.EffectNone)
+		if hasOtherCause || keptClients && isLate {
+			nodes := slice.Map(overlapping, func(s *silence) string { return s.record.GetId() })
+			corrected = reasons.New(reasons.EffectUnknown, "nodes", reasons.List(problems.Sorted(nodes)))
+		}
+		p.Effect = withArgument(corrected, recovery, p.GetEffect().GetArgs()[recovery])
 	}
 	findWorst(i.Incident)
 }
 
 func isOtherThanSilence(cause *v1.Reason) bool { return weight(cause) > 0 && !isSilence(cause) }
-
-func replaceEffect(p *v1.IncidentPeriod, code string) {
-	p.Effect = reasons.New(code, recovery, p.GetEffect().GetArgs()[recovery])
-}
 
 // startsAny reports whether a service of a node is starting. So do all of them until a new agent has reported.
 func startsAny(n *v1.Node) bool {

@@ -30,7 +30,7 @@ type effectFrom struct {
 // see notes that a fault is present.
 func (s *sighting) see(f fault, now time.Time) {
 	s.origin, s.last, s.ended = f.origin, now, time.Time{}
-	s.changeEffect(f.effect, now)
+	s.changeEffect(f.effect(), now)
 }
 
 // miss notes that a fault is no longer present.

@@ -138,8 +138,9 @@ func overlap(i, gap *v1.Incident) bool {
 
 // effects returns what users noticed from when on, and the end.
 func effects(i *v1.Incident) (all []step) {
-	var before *v1.Reason
+	var last *v1.IncidentPeriod
 	for _, p := range i.GetPeriods() {
+		before := last.GetEffect()
 		code := reasons.IncidentEffect
 		if explain.Is(p.GetEffect(), reasons.EffectServed, reasons.EffectBelowFloor) && explain.Harm(before) <= explain.HarmOfCode(reasons.EffectMayFail) {
 			code = reasons.IncidentClientsMoved
@@ -148,6 +149,9 @@ func effects(i *v1.Incident) (all []step) {
 			code = reasons.IncidentEffect // they have moved already
 		}
 		isNews := p.GetEffect().GetCode() != reasons.EffectNone || explain.Harm(before) > explain.HarmOfCode(reasons.EffectServed)
+		if before.GetCode() == p.GetEffect().GetCode() && isTold(p.GetEffect(), []*v1.Reason{before}) && !endsOccurrence(last) {
+			isNews = false // some services have returned, and that has its own step
+		}
 		if i.GetKind() == Fault && isNews {
 			s := newStep(p.GetStartTime(), reasons.With(reasons.New(code), plain(p.GetEffect())))
 			if explain.Is(i.GetEffect(), p.GetEffect().GetCode(), before.GetCode()) {
@@ -155,7 +159,7 @@ func effects(i *v1.Incident) (all []step) {
 			}
 			all = append(all, s)
 		}
-		before = p.GetEffect()
+		last = p
 	}
 	if i.GetEndTime() != nil {
 		all = append(all, newStep(i.GetEndTime(), reasons.New(reasons.IncidentOver)).as(essential))

@@ -40,12 +40,13 @@ func newTracked(i *v1.Incident) *tracked {
 	return &tracked{Incident: i, signatures: map[string]bool{}}
 }
 
-// update adds its present faults to an incident, and returns their effect. taken has the effects of newer incidents.
-func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) {
+// update adds its present faults to an incident, and returns their effects. taken has those of newer incidents.
+func (i *tracked) update(taken []*v1.Reason, now time.Time) (effects []*v1.Reason) {
 	origins, nodes := i.addFaults(i.faults)
 	for _, o := range origins {
-		effect = worse(effect, o.effect)
+		effects = append(effects, o.effects...)
 	}
+	effect := worstOf(effects)
 	hasCause := slices.ContainsFunc(origins, func(o *origin) bool { return weight(o.cause) > 0 })
 	if hasCause || explain.FailsClients(effect) {
 		i.resume(now)
@@ -61,8 +62,10 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 	}
 
 	getsWorse := isActive(i.Incident) && explain.Harm(effect) > explain.Harm(lastPeriod(i.Incident).GetEffect())
-	if getsWorse && explain.Harm(taken...) >= explain.Harm(effect) {
-		return effect
+	own := slice.Filter(effects, func(e *v1.Reason) bool { return !isTold(e, taken) })
+	if getsWorse && isTold(effect, taken) {
+		addOthers(lastPeriod(i.Incident), own)
+		return effects
 	}
 	for _, o := range origins {
 		addObstacles(i.Incident, o.obstacles)
@@ -75,8 +78,11 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effect *v1.Reason) 
 		setEffect(i.Incident, effect, began)
 	}
 	setEffect(i.Incident, effect, now)
-	backdate(i.Incident, began)
-	return effect
+	if began.Before(lastPeriod(i.Incident).GetStartTime().AsTime()) {
+		backdate(i.Incident, effect, began)
+	}
+	addOthers(lastPeriod(i.Incident), own)
+	return effects
 }
 
 // addFaults records the causes, keys and nodes of some faults. It returns their origins, and the nodes of each.
@@ -124,7 +130,9 @@ func (i *tracked) beginningOf(effect *v1.Reason, now time.Time) time.Time {
 	var newest time.Time
 	isNews := false
 	for _, f := range i.faults {
-		newest = moment.Later(newest, f.began)
+		if !f.isMember { // a member has no clients, and is missed at another time than its host
+			newest = moment.Later(newest, f.began)
+		}
 		hadNoClients := isSilence(f.cause) && f.record != nil && len(usedServices(f.record)) == 0
 		isSettled := f.inDoubt && !f.isDoubt() && !hadNoClients
 		isNews = isNews || f.seen.Equal(now) || isSettled
@@ -165,10 +173,10 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 	worst := explain.Harm(i.GetEffect())
 	for _, o := range origins {
 		first := i.GetCauses()[0]
-		order := cmp.Or(cmp.Compare(explain.Harm(o.effect), worst), cmp.Compare(len(nodes[o]), len(explain.Nodes(first))))
+		order := cmp.Or(cmp.Compare(explain.Harm(o.effect()), worst), cmp.Compare(len(nodes[o]), len(explain.Nodes(first))))
 		if order > 0 && weight(o.cause) == weight(first) {
 			putFirst(i.Incident, onlyAbout(o.cause, nodes[o]))
-			worst = explain.Harm(o.effect)
+			worst = explain.Harm(o.effect())
 		}
 	}
 }
@@ -282,6 +290,13 @@ func (i *tracked) hasWorsened() bool {
 	return explain.Harm(i.GetEffect()) > explain.Harm(i.event.GetIncident().GetEffect())
 }
 
+// hasReturnedOften reports whether the number of occurrences has grown by over a quarter since the newest event.
+// That keeps the count near the truth, and a thousand returns need only 30 such events.
+func (i *tracked) hasReturnedOften() bool {
+	written := i.event.GetIncident().GetOccurrences()
+	return i.GetOccurrences() > written+written/4
+}
+
 // hasBeenQuiet reports whether the last period ended at least quietAfter ago.
 func (i *tracked) hasBeenQuiet(now time.Time) bool {
 	end := lastPeriod(i.Incident).GetEndTime()
@@ -299,6 +314,8 @@ func (i *tracked) isDue(now, keptSince time.Time) bool {
 	case proto.Equal(written, i.Incident):
 		return false
 	case written.GetVersion() < promptEvents, isActive(written) && i.hasBeenQuiet(now):
+		return true
+	case i.hasReturnedOften():
 		return true
 	}
 	return now.Sub(at) >= doubled(5*time.Second, int(written.GetVersion())-promptEvents, longestPause)

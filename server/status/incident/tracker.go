@@ -36,6 +36,8 @@ type Tracker struct {
 	election struct{ from, until time.Time }
 	// nodes has the records that go with the newest status.
 	nodes Nodes
+	// OneEffect means that the cluster's schema has only one effect for each period.
+	OneEffect bool
 }
 
 // Nodes returns the record of a node, or nil.
@@ -100,11 +102,14 @@ func (t *Tracker) Observe(s *v1.Status, nodes Nodes, now time.Time) {
 	var taken []*v1.Reason
 	for _, i := range slices.Backward(t.recent) {
 		if len(i.faults) > 0 {
-			taken = append(taken, i.update(taken, now))
+			taken = append(taken, i.update(taken, now)...)
 		} else if i.GetEndTime() == nil {
 			i.quieten(now)
 		}
 		i.excuseRestarts(nodes, now)
+		if t.OneEffect {
+			forgetOthers(i.Incident)
+		}
 	}
 }
 

@@ -134,6 +134,17 @@ func TestAFaultThatFlapsForHoursIsOneIncidentWithFewEvents(t *testing.T) {
 	}
 }
 
+func TestTheCountOfAFaultThatFlapsStaysNearTheTruth(t *testing.T) {
+	n := newNight()
+	for times := uint32(1); times <= 100; times++ {
+		n.pass(6*time.Second, sick("a"))
+		n.pass(6 * time.Second)
+		if i, _ := n.last(); 5*i.GetOccurrences() < 4*times {
+			t.Fatalf("after %d failures, the incident has %d", times, i.GetOccurrences())
+		}
+	}
+}
+
 func TestARestartOfAnAgentAndAnElectionAreNoIncidents(t *testing.T) {
 	n := newNight()
 	n.tracker.NoLeader(n.now.Add(-2*time.Second), n.now)

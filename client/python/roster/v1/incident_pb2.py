@@ -15,7 +15,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18roster/v1/incident.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xf6\x02\n\x08Incident\x12\n\n\x02id\x18\x01 \x01(\r\x12%\n\x04kind\x18\x02 \x01(\x0e\x32\x17.roster.v1.IncidentKind\x12.\n\nstart_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x06\x63\x61uses\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12!\n\x06\x65\x66\x66\x65\x63t\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12*\n\x07periods\x18\x07 \x03(\x0b\x32\x19.roster.v1.IncidentPeriod\x12\x13\n\x0boccurrences\x18\x08 \x01(\r\x12\r\n\x05nodes\x18\t \x03(\t\x12$\n\tobstacles\x18\n \x03(\x0b\x32\x11.roster.v1.Reason\x12\x0c\n\x04keys\x18\x0b \x03(\t\x12\x0f\n\x07version\x18\x0c \x01(\r\"\xa1\x01\n\x0eIncidentPeriod\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x06\x65\x66\x66\x65\x63t\x18\x03 \x01(\x0b\x32\x11.roster.v1.Reason\x12\x0e\n\x06merged\x18\x04 \x01(\x08\"\x8d\x01\n\x0cIncidentStep\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x07message\x18\x02 \x01(\x0b\x32\x11.roster.v1.Reason\x12\r\n\x05\x61\x63tor\x18\x03 \x01(\t\x12\x11\n\tautomatic\x18\x04 \x01(\x08\x12\r\n\x05\x63ount\x18\x05 \x01(\r\"|\n\x14ListIncidentsRequest\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05stale\x18\x02 \x01(\x08\x12\x11\n\tpage_size\x18\x03 \x01(\x05\x12\x12\n\npage_token\x18\x04 \x01(\t\"\xca\x01\n\x15ListIncidentsResponse\x12&\n\tincidents\x18\x01 \x03(\x0b\x32\x13.roster.v1.Incident\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\x12\x37\n\x13\x63omplete_since_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12(\n\x04time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"/\n\x12GetIncidentRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\r\n\x05stale\x18\x02 \x01(\x08\"\xa5\x01\n\x13GetIncidentResponse\x12%\n\x08incident\x18\x01 \x01(\x0b\x32\x13.roster.v1.Incident\x12&\n\x05steps\x18\x02 \x03(\x0b\x32\x17.roster.v1.IncidentStep\x12\x15\n\romitted_steps\x18\x03 \x01(\r\x12(\n\x04time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp*|\n\x0cIncidentKind\x12\x1d\n\x19INCIDENT_KIND_UNSPECIFIED\x10\x00\x12\x17\n\x13INCIDENT_KIND_FAULT\x10\x01\x12\x19\n\x15INCIDENT_KIND_PLANNED\x10\x02\x12\x19\n\x15INCIDENT_KIND_UNKNOWN\x10\x03\x32\xbd\x01\n\x0fIncidentService\x12W\n\rListIncidents\x12\x1f.roster.v1.ListIncidentsRequest\x1a .roster.v1.ListIncidentsResponse\"\x03\x90\x02\x01\x12Q\n\x0bGetIncident\x12\x1d.roster.v1.GetIncidentRequest\x1a\x1e.roster.v1.GetIncidentResponse\"\x03\x90\x02\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18roster/v1/incident.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xf6\x02\n\x08Incident\x12\n\n\x02id\x18\x01 \x01(\r\x12%\n\x04kind\x18\x02 \x01(\x0e\x32\x17.roster.v1.IncidentKind\x12.\n\nstart_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x06\x63\x61uses\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12!\n\x06\x65\x66\x66\x65\x63t\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12*\n\x07periods\x18\x07 \x03(\x0b\x32\x19.roster.v1.IncidentPeriod\x12\x13\n\x0boccurrences\x18\x08 \x01(\r\x12\r\n\x05nodes\x18\t \x03(\t\x12$\n\tobstacles\x18\n \x03(\x0b\x32\x11.roster.v1.Reason\x12\x0c\n\x04keys\x18\x0b \x03(\t\x12\x0f\n\x07version\x18\x0c \x01(\r\"\xcb\x01\n\x0eIncidentPeriod\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x06\x65\x66\x66\x65\x63t\x18\x03 \x01(\x0b\x32\x11.roster.v1.Reason\x12\x0e\n\x06merged\x18\x04 \x01(\x08\x12(\n\rother_effects\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\"\x8d\x01\n\x0cIncidentStep\x12(\n\x04time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x07message\x18\x02 \x01(\x0b\x32\x11.roster.v1.Reason\x12\r\n\x05\x61\x63tor\x18\x03 \x01(\t\x12\x11\n\tautomatic\x18\x04 \x01(\x08\x12\r\n\x05\x63ount\x18\x05 \x01(\r\"|\n\x14ListIncidentsRequest\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05stale\x18\x02 \x01(\x08\x12\x11\n\tpage_size\x18\x03 \x01(\x05\x12\x12\n\npage_token\x18\x04 \x01(\t\"\xca\x01\n\x15ListIncidentsResponse\x12&\n\tincidents\x18\x01 \x03(\x0b\x32\x13.roster.v1.Incident\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\x12\x37\n\x13\x63omplete_since_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12(\n\x04time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"/\n\x12GetIncidentRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\r\n\x05stale\x18\x02 \x01(\x08\"\xa5\x01\n\x13GetIncidentResponse\x12%\n\x08incident\x18\x01 \x01(\x0b\x32\x13.roster.v1.Incident\x12&\n\x05steps\x18\x02 \x03(\x0b\x32\x17.roster.v1.IncidentStep\x12\x15\n\romitted_steps\x18\x03 \x01(\r\x12(\n\x04time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp*|\n\x0cIncidentKind\x12\x1d\n\x19INCIDENT_KIND_UNSPECIFIED\x10\x00\x12\x17\n\x13INCIDENT_KIND_FAULT\x10\x01\x12\x19\n\x15INCIDENT_KIND_PLANNED\x10\x02\x12\x19\n\x15INCIDENT_KIND_UNKNOWN\x10\x03\x32\xbd\x01\n\x0fIncidentService\x12W\n\rListIncidents\x12\x1f.roster.v1.ListIncidentsRequest\x1a .roster.v1.ListIncidentsResponse\"\x03\x90\x02\x01\x12Q\n\x0bGetIncident\x12\x1d.roster.v1.GetIncidentRequest\x1a\x1e.roster.v1.GetIncidentResponse\"\x03\x90\x02\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.incident_pb2', globals())
@@ -27,22 +27,22 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _INCIDENTSERVICE.methods_by_name['ListIncidents']._serialized_options = b'\220\002\001'
   _INCIDENTSERVICE.methods_by_name['GetIncident']._options = None
   _INCIDENTSERVICE.methods_by_name['GetIncident']._serialized_options = b'\220\002\001'
-  _INCIDENTKIND._serialized_start=1329
-  _INCIDENTKIND._serialized_end=1453
+  _INCIDENTKIND._serialized_start=1371
+  _INCIDENTKIND._serialized_end=1495
   _INCIDENT._serialized_start=97
   _INCIDENT._serialized_end=471
   _INCIDENTPERIOD._serialized_start=474
-  _INCIDENTPERIOD._serialized_end=635
-  _INCIDENTSTEP._serialized_start=638
-  _INCIDENTSTEP._serialized_end=779
-  _LISTINCIDENTSREQUEST._serialized_start=781
-  _LISTINCIDENTSREQUEST._serialized_end=905
-  _LISTINCIDENTSRESPONSE._serialized_start=908
-  _LISTINCIDENTSRESPONSE._serialized_end=1110
-  _GETINCIDENTREQUEST._serialized_start=1112
-  _GETINCIDENTREQUEST._serialized_end=1159
-  _GETINCIDENTRESPONSE._serialized_start=1162
-  _GETINCIDENTRESPONSE._serialized_end=1327
-  _INCIDENTSERVICE._serialized_start=1456
-  _INCIDENTSERVICE._serialized_end=1645
+  _INCIDENTPERIOD._serialized_end=677
+  _INCIDENTSTEP._serialized_start=680
+  _INCIDENTSTEP._serialized_end=821
+  _LISTINCIDENTSREQUEST._serialized_start=823
+  _LISTINCIDENTSREQUEST._serialized_end=947
+  _LISTINCIDENTSRESPONSE._serialized_start=950
+  _LISTINCIDENTSRESPONSE._serialized_end=1152
+  _GETINCIDENTREQUEST._serialized_start=1154
+  _GETINCIDENTREQUEST._serialized_end=1201
+  _GETINCIDENTRESPONSE._serialized_start=1204
+  _GETINCIDENTRESPONSE._serialized_end=1369
+  _INCIDENTSERVICE._serialized_start=1498
+  _INCIDENTSERVICE._serialized_end=1687
 # @@protoc_insertion_point(module_scope)

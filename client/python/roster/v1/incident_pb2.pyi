@@ -119,12 +119,13 @@ class Incident(google.protobuf.message.Message):
 global___Incident = Incident
 
 class IncidentPeriod(google.protobuf.message.Message):
-    """IncidentPeriod is a time with one effect on users."""
+    """IncidentPeriod is a time with one main effect on users."""
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     START_TIME_FIELD_NUMBER: builtins.int
     END_TIME_FIELD_NUMBER: builtins.int
     EFFECT_FIELD_NUMBER: builtins.int
     MERGED_FIELD_NUMBER: builtins.int
+    OTHER_EFFECTS_FIELD_NUMBER: builtins.int
     @property
     def start_time(self) -> google.protobuf.timestamp_pb2.Timestamp: ...
     @property
@@ -136,15 +137,22 @@ class IncidentPeriod(google.protobuf.message.Message):
     merged: builtins.bool
     """It stands for many periods, and has the worst of their effects."""
 
+    @property
+    def other_effects(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.reason_pb2.Reason]:
+        """What other users noticed at some time in this period, the worst first. Empty
+        before schema 6.
+        """
+        pass
     def __init__(self,
         *,
         start_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         end_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         effect: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
         merged: builtins.bool = ...,
+        other_effects: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["effect",b"effect","end_time",b"end_time","start_time",b"start_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["effect",b"effect","end_time",b"end_time","merged",b"merged","start_time",b"start_time"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["effect",b"effect","end_time",b"end_time","merged",b"merged","other_effects",b"other_effects","start_time",b"start_time"]) -> None: ...
 global___IncidentPeriod = IncidentPeriod
 
 class IncidentStep(google.protobuf.message.Message):

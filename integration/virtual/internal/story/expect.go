@@ -122,6 +122,7 @@ func (s *Story) subjects() map[string][][]string {
 
 		"incidents": {nil},
 		"cause":     {nil},
+		"period":    {nil, nil},
 		"recovery":  {nil},
 		"step":      {nil},
 		"effect":    {nil},

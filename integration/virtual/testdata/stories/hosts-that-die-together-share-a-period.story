@@ -1,5 +1,5 @@
-# Two hosts die together. Each period begins with a host's last heartbeat, so the first one ends before they died.
-breaks incidents/too-early/all-fail
+# Two hosts die together. Their last heartbeats differ, but their effects begin in one period. A third host later
+# leaves imap without a node too, and that has its own period.
 cluster imap webdav latency=20ms round-trip=200 seed=1 users=fence
 host mail-1 region=c store=a zone=c1
 host mail-2 region=a store=a zone=a2
@@ -9,6 +9,9 @@ host mail-3 region=b store=a zone=b1
 44s hang-store mail-2 mail-3 for=24s
 45s hang mail-3 for=55s service=webdav
 expect event node.down mail-1
+expect period EFFECT_UNSERVED webdav
+expect period EFFECT_UNSERVED imap,webdav
+expect incidents 1
 -- t1 --
 name: t1
 pools:

@@ -1,5 +1,5 @@
-# The leader's host freezes, and the election is slow. The incident begins some seconds after its clients began to fail.
-breaks incidents/begins-late
+# The leader's host freezes, and the election is slow. The incident begins when the other members last heard that
+# host, and no time of it stays unknown.
 cluster imap smtp-inbound housekeeping round-trip=200 seed=3 users=fence
 host mail-1 member=m3 region=c store=a zone=c2
 host mail-2 member=m2 region=a store=a zone=a1
@@ -11,6 +11,8 @@ host mail-6 region=c store=a zone=c2
 15s fail-fence mail-3 for=55s how=late
 25s maintain mail-3 bake=8s deadline=37s how=command max=2 queue=wait takes=12s
 expect event node.down mail-3
+expect incident fault NODE_DOWN USERS_OFFLINE mail-3
+expect never period EFFECT_UNKNOWN
 -- t1 --
 name: t1
 pools:

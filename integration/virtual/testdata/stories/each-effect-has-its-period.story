@@ -1,6 +1,5 @@
-# A verifier finds a fault, and two certificates expire before that ends. One period has both, and names only the
-# service of the first.
-breaks incidents/too-long/some-fail
+# A verifier finds a fault of one service, and two certificates expire before that ends. The certificates concern
+# all services, so a new period begins.
 cluster imap smtp-inbound housekeeping combined=yes latency=40ms outside=yes round-trip=200 seed=178
 host mail-1 region=a store=a zone=a2
 host mail-2 member=m2 region=b store=a zone=b2
@@ -11,6 +10,8 @@ host mail-6 region=c store=a zone=c1
 16s fail-unseen mail-4 for=40s how=now
 50s expire mail-1 mail-2 for=46s
 expect reason VERIFY_FAILS mail-4
+expect period EFFECT_MAY_FAIL smtp-inbound
+expect period EFFECT_MAY_FAIL -
 -- t1 --
 name: t1
 pools:
