@@ -23,7 +23,9 @@ import (
 // lossOfHosts returns the nodes that are down, or silent in safe mode, as one loss. It may return nil.
 func (t *sources) lossOfHosts() *loss {
 	down := t.downReason()
-	ids := problems.Sorted(append(explain.Nodes(down), explain.Nodes(t.silentInSafeMode())...))
+	// The record of safe mode names a node for a moment after its return.
+	silent := slices.DeleteFunc(explain.Nodes(t.silentInSafeMode()), t.isBack)
+	ids := problems.Sorted(append(explain.Nodes(down), silent...))
 	if len(ids) == 0 {
 		return nil
 	}
@@ -55,6 +57,12 @@ func (t *sources) lossOfHosts() *loss {
 	}
 	l.Actions = append(l.Actions, replacements(down)...)
 	return l
+}
+
+// isBack reports whether a node has returned since safe mode began.
+func (t *sources) isBack(id string) bool {
+	n := t.in.State.Node(id)
+	return n.GetState() == v1.NodeState_NODE_STATE_UP && n.GetReturnTime().AsTime().After(t.s.GetSafeMode().GetStartTime().AsTime())
 }
 
 // replacements says which nodes that are down get a replacement, and for which there is none.

@@ -96,6 +96,9 @@ func (t *sources) userFault(r *v1.Reason) *problem {
 		p.Follows(lossOfNode(nodes...)...)
 		p.Adds = problems.Addition{Actions: present(r), Rank: rankGuard}
 	}
+	if r.GetCode() == reasons.PeerUnreached && !t.getsSessions(r.GetArgs()["peer"]) {
+		p.Effects = present(reasons.New(reasons.EffectNone))
+	}
 	if r.GetCode() != reasons.NoUserGuard {
 		return p
 	}
@@ -107,6 +110,14 @@ func (t *sources) userFault(r *v1.Reason) *problem {
 	p.Priority = early
 	p.Fix.Checks = p.Fix.Checks && len(r.GetDetails()) > 0 // otherwise its advice is that command
 	return p.Is(anyGuard).Is(guardOf(nodes...)...)
+}
+
+// getsSessions reports whether the other Dovecots pass the sessions of some users to a node.
+func (t *sources) getsSessions(id string) bool {
+	hosts := t.in.State.UserTable(node.Users(t.in.State.Node(id)).GetStore()).GetHosts()
+	return slices.ContainsFunc(hosts, func(h *v1.UserHost) bool {
+		return h.GetNode() == id && !usergroup.From(h.GetRouted()).Or(usergroup.From(h.GetOwned())).Empty()
+	})
 }
 
 // opensOthers reports whether a fault is a Dovecot that runs without its guard.
