@@ -18,7 +18,7 @@ import (
 func (t *sources) effectsOf(l *loss) []*v1.Reason {
 	all := append(offlineShares(l.outages), t.serviceEffects(l)...)
 	if len(l.outages) > 0 {
-		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return explain.Is(r, reasons.EffectServed, reasons.EffectUnknown) })
+		all = slices.DeleteFunc(all, func(r *v1.Reason) bool { return explain.Is(r, reasons.EffectServed) })
 	}
 	if slices.ContainsFunc(slice.Filter(t.f.users.Faults, opensOthers), l.isNamedIn) {
 		all = append(all, reasons.New(reasons.EffectMailAtRisk))
@@ -58,6 +58,9 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 		for _, service := range services {
 			effect := t.effectWithout(n, service)
 			mayStillServe = mayStillServe || node.Serving(n, service)
+			if effect == reasons.EffectUnknown && len(l.outages) > 0 && node.HasUsers(n, service) {
+				continue // the outages say what happens to these users
+			}
 			if explain.HarmOfCode(effect) > explain.HarmOfCode(worst[service]) {
 				worst[service] = effect
 			}

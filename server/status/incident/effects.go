@@ -59,7 +59,9 @@ func isHarm(effect *v1.Reason) bool {
 // isTold reports whether one of some effects is at least as bad as another one, and for the same users.
 func isTold(effect *v1.Reason, told []*v1.Reason) bool {
 	return slices.ContainsFunc(told, func(by *v1.Reason) bool {
-		if explain.Harm(by) < explain.Harm(effect) {
+		// During a doubt, all clients may have failed.
+		mayBeWorse := explain.Is(effect, reasons.EffectUnknown) && explain.Is(by, reasons.EffectMayFail)
+		if explain.Harm(by) < explain.Harm(effect) || mayBeWorse {
 			return false
 		}
 		if len(servicesOf(effect)) == 0 || len(servicesOf(by)) == 0 {
