@@ -90,8 +90,9 @@ func TestHostsThatWereLastHeardWithinAHeartbeatShareAPeriod(t *testing.T) {
 func TestALostHostExplainsTheDoubtBeforeAWorseEffect(t *testing.T) {
 	n := newNight()
 	n.goSilent("a", 0)
-	n.pass(6*time.Second, suspect("a"))
-	n.pass(4*time.Second, suspect("a"), with(sick("b"), effect(reasons.EffectUnserved, "webdav")))
+	doubt := with(suspect("a"), reasons.New(reasons.EffectUnknown))
+	n.pass(6*time.Second, doubt)
+	n.pass(4*time.Second, doubt, with(sick("b"), effect(reasons.EffectUnserved, "webdav")))
 	n.pass(10*time.Second, down("a"))
 	n.pass(time.Minute)
 	n.expectPeriods(t, "6s MAY_FAIL[imap]", "4s UNSERVED[webdav] MAY_FAIL[imap]", "10s SERVED[imap]")

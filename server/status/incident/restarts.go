@@ -111,6 +111,7 @@ func (i *tracked) correctPeriods(now time.Time) {
 			corrected = reasons.New(reasons.EffectUnknown, "nodes", reasons.List(problems.Sorted(nodes)))
 		}
 		p.Effect = withArgument(corrected, recovery, p.GetEffect().GetArgs()[recovery])
+		p.OtherEffects = besides(p.GetEffect(), p.GetOtherEffects())
 	}
 	findWorst(i.Incident)
 }
