@@ -183,6 +183,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},
 	"roster.v1.Node.missed_heartbeats":           {schema: schema.Sixth},
 	"roster.v1.MailCertificate.never_valid":      {schema: schema.Sixth},
+	"roster.v1.ServiceReport.unsteady":           {schema: schema.Sixth},
+	"roster.v1.ServiceReport.too_few_nodes":      {schema: schema.Sixth},
+	"roster.v1.ServiceReport.port_tests":         {schema: schema.Sixth},
+	"roster.v1.GRADE_UNSTEADY":                   {schema: schema.Sixth},
 }
 
 // needOf returns what the fields and enum values that are set in m need together.

@@ -886,6 +886,15 @@ type HeartbeatAck struct {
 	// until the next acknowledgement, and for at most 10 s. Only agents with
 	// capability 5 get it.
 	SessionOrders []*SessionOrder `protobuf:"bytes,87,rep,name=session_orders,json=sessionOrders,proto3" json:"session_orders,omitempty"`
+	// The node's services that have a sick or unsteady peer, with the number of nodes
+	// that are ready and steady. A failure of theirs may come from that peer's clients.
+	Covering map[string]uint32 `protobuf:"bytes,88,rep,name=covering,proto3" json:"covering,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The node's sick or unsteady services that keep their full weight, because
+	// their peers lack room.
+	Needed []string `protobuf:"bytes,89,rep,name=needed,proto3" json:"needed,omitempty"`
+	// The ports of other nodes that the agent tests. Null if they are as in the last
+	// acknowledgement of this session.
+	Watch         *PortWatch `protobuf:"bytes,90,opt,name=watch,proto3" json:"watch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1109,6 +1118,135 @@ func (x *HeartbeatAck) GetSessionOrders() []*SessionOrder {
 	return nil
 }
 
+func (x *HeartbeatAck) GetCovering() map[string]uint32 {
+	if x != nil {
+		return x.Covering
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetNeeded() []string {
+	if x != nil {
+		return x.Needed
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetWatch() *PortWatch {
+	if x != nil {
+		return x.Watch
+	}
+	return nil
+}
+
+// PortWatch has all ports that one agent tests.
+type PortWatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ports         []*WatchedPort         `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PortWatch) Reset() {
+	*x = PortWatch{}
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PortWatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PortWatch) ProtoMessage() {}
+
+func (x *PortWatch) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PortWatch.ProtoReflect.Descriptor instead.
+func (*PortWatch) Descriptor() ([]byte, []int) {
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PortWatch) GetPorts() []*WatchedPort {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+// WatchedPort is the port of a service on another node.
+type WatchedPort struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Node     string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Endpoint *Endpoint              `protobuf:"bytes,2,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
+	// The members do not hear that node, so its port is tested often, and the result
+	// is reported.
+	Silent        bool `protobuf:"varint,3,opt,name=silent,proto3" json:"silent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchedPort) Reset() {
+	*x = WatchedPort{}
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchedPort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchedPort) ProtoMessage() {}
+
+func (x *WatchedPort) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchedPort.ProtoReflect.Descriptor instead.
+func (*WatchedPort) Descriptor() ([]byte, []int) {
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *WatchedPort) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *WatchedPort) GetEndpoint() *Endpoint {
+	if x != nil {
+		return x.Endpoint
+	}
+	return nil
+}
+
+func (x *WatchedPort) GetSilent() bool {
+	if x != nil {
+		return x.Silent
+	}
+	return false
+}
+
 // SessionOrder is a node's part in evening out the sessions of a service. The
 // agent answers with Figure.progress.
 type SessionOrder struct {
@@ -1130,7 +1268,7 @@ type SessionOrder struct {
 
 func (x *SessionOrder) Reset() {
 	*x = SessionOrder{}
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1280,7 @@ func (x *SessionOrder) String() string {
 func (*SessionOrder) ProtoMessage() {}
 
 func (x *SessionOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1293,7 @@ func (x *SessionOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOrder.ProtoReflect.Descriptor instead.
 func (*SessionOrder) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SessionOrder) GetService() string {
@@ -1215,7 +1353,7 @@ type RefusedService struct {
 
 func (x *RefusedService) Reset() {
 	*x = RefusedService{}
-	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1365,7 @@ func (x *RefusedService) String() string {
 func (*RefusedService) ProtoMessage() {}
 
 func (x *RefusedService) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1378,7 @@ func (x *RefusedService) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedService.ProtoReflect.Descriptor instead.
 func (*RefusedService) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RefusedService) GetService() string {
@@ -1268,7 +1406,7 @@ var File_roster_v1_agent_proto protoreflect.FileDescriptor
 
 const file_roster_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\x1a\x1aroster/v1/user_group.proto\"{\n" +
+	"\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\x1a\x1aroster/v1/user_group.proto\"{\n" +
 	"\x0eSessionRequest\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.roster.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.roster.v1.HeartbeatH\x00R\theartbeatB\t\n" +
@@ -1350,8 +1488,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xe5\n" +
-	"\n" +
+	"expireTime\"\xa9\f\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1383,13 +1520,25 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0erepair_refusal\x18T \x01(\tR\rrepairRefusal\x12#\n" +
 	"\rshared_faults\x18U \x03(\tR\fsharedFaults\x12\x18\n" +
 	"\aoutages\x18V \x03(\tR\aoutages\x12>\n" +
-	"\x0esession_orders\x18W \x03(\v2\x17.roster.v1.SessionOrderR\rsessionOrders\x1a:\n" +
+	"\x0esession_orders\x18W \x03(\v2\x17.roster.v1.SessionOrderR\rsessionOrders\x12A\n" +
+	"\bcovering\x18X \x03(\v2%.roster.v1.HeartbeatAck.CoveringEntryR\bcovering\x12\x16\n" +
+	"\x06needed\x18Y \x03(\tR\x06needed\x12*\n" +
+	"\x05watch\x18Z \x01(\v2\x14.roster.v1.PortWatchR\x05watch\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a@\n" +
 	"\x12NormalWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xc0\x01\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a;\n" +
+	"\rCoveringEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"9\n" +
+	"\tPortWatch\x12,\n" +
+	"\x05ports\x18\x01 \x03(\v2\x16.roster.v1.WatchedPortR\x05ports\"j\n" +
+	"\vWatchedPort\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12/\n" +
+	"\bendpoint\x18\x02 \x01(\v2\x13.roster.v1.EndpointR\bendpoint\x12\x16\n" +
+	"\x06silent\x18\x03 \x01(\bR\x06silent\"\xc0\x01\n" +
 	"\fSessionOrder\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12\x14\n" +
@@ -1416,7 +1565,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -1426,68 +1575,76 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*AssignmentSet)(nil),         // 5: roster.v1.AssignmentSet
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
-	(*SessionOrder)(nil),          // 8: roster.v1.SessionOrder
-	(*RefusedService)(nil),        // 9: roster.v1.RefusedService
-	nil,                           // 10: roster.v1.Welcome.UserGroupingsEntry
-	nil,                           // 11: roster.v1.HeartbeatAck.WeightsEntry
-	nil,                           // 12: roster.v1.HeartbeatAck.NormalWeightsEntry
-	(*NodeClaims)(nil),            // 13: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 14: roster.v1.ServiceReport
-	(*Figures)(nil),               // 15: roster.v1.Figures
-	(*DaemonReport)(nil),          // 16: roster.v1.DaemonReport
-	(*durationpb.Duration)(nil),   // 17: google.protobuf.Duration
-	(*Revocation)(nil),            // 18: roster.v1.Revocation
-	(*Assignment)(nil),            // 19: roster.v1.Assignment
-	(*SetVersion)(nil),            // 20: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
-	(*StoreAnswer)(nil),           // 22: roster.v1.StoreAnswer
-	(*QueueMove)(nil),             // 23: roster.v1.QueueMove
-	(*QueueHandover)(nil),         // 24: roster.v1.QueueHandover
-	(*QueueSource)(nil),           // 25: roster.v1.QueueSource
-	(*UserTable)(nil),             // 26: roster.v1.UserTable
-	(*FailingDomain)(nil),         // 27: roster.v1.FailingDomain
-	(Grouping)(0),                 // 28: roster.v1.Grouping
+	(*PortWatch)(nil),             // 8: roster.v1.PortWatch
+	(*WatchedPort)(nil),           // 9: roster.v1.WatchedPort
+	(*SessionOrder)(nil),          // 10: roster.v1.SessionOrder
+	(*RefusedService)(nil),        // 11: roster.v1.RefusedService
+	nil,                           // 12: roster.v1.Welcome.UserGroupingsEntry
+	nil,                           // 13: roster.v1.HeartbeatAck.WeightsEntry
+	nil,                           // 14: roster.v1.HeartbeatAck.NormalWeightsEntry
+	nil,                           // 15: roster.v1.HeartbeatAck.CoveringEntry
+	(*NodeClaims)(nil),            // 16: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 17: roster.v1.ServiceReport
+	(*Figures)(nil),               // 18: roster.v1.Figures
+	(*DaemonReport)(nil),          // 19: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
+	(*Revocation)(nil),            // 21: roster.v1.Revocation
+	(*Assignment)(nil),            // 22: roster.v1.Assignment
+	(*SetVersion)(nil),            // 23: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 25: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 26: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 27: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 28: roster.v1.QueueSource
+	(*UserTable)(nil),             // 29: roster.v1.UserTable
+	(*FailingDomain)(nil),         // 30: roster.v1.FailingDomain
+	(*Endpoint)(nil),              // 31: roster.v1.Endpoint
+	(Grouping)(0),                 // 32: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	13, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	14, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	15, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	16, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	16, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	17, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	18, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	19, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
 	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	17, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	18, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	10, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
-	19, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	20, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	21, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	12, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
+	22, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 13: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	20, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	17, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	21, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	18, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	9,  // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	11, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	12, // 20: roster.v1.HeartbeatAck.normal_weights:type_name -> roster.v1.HeartbeatAck.NormalWeightsEntry
-	22, // 21: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
-	23, // 22: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	24, // 23: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
-	25, // 24: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	26, // 25: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	21, // 26: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
-	27, // 27: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
-	8,  // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
-	17, // 29: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
-	17, // 30: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
-	28, // 31: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 32: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 33: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	33, // [33:34] is the sub-list for method output_type
-	32, // [32:33] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	23, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	20, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	24, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	21, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	11, // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	13, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	14, // 20: roster.v1.HeartbeatAck.normal_weights:type_name -> roster.v1.HeartbeatAck.NormalWeightsEntry
+	25, // 21: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	26, // 22: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	27, // 23: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	28, // 24: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	29, // 25: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	24, // 26: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
+	30, // 27: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
+	10, // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
+	15, // 29: roster.v1.HeartbeatAck.covering:type_name -> roster.v1.HeartbeatAck.CoveringEntry
+	8,  // 30: roster.v1.HeartbeatAck.watch:type_name -> roster.v1.PortWatch
+	9,  // 31: roster.v1.PortWatch.ports:type_name -> roster.v1.WatchedPort
+	31, // 32: roster.v1.WatchedPort.endpoint:type_name -> roster.v1.Endpoint
+	20, // 33: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
+	20, // 34: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
+	32, // 35: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 36: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 37: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	37, // [37:38] is the sub-list for method output_type
+	36, // [36:37] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1497,6 +1654,7 @@ func file_roster_v1_agent_proto_init() {
 	}
 	file_roster_v1_assignment_proto_init()
 	file_roster_v1_daemon_proto_init()
+	file_roster_v1_endpoint_proto_init()
 	file_roster_v1_load_proto_init()
 	file_roster_v1_node_proto_init()
 	file_roster_v1_queue_proto_init()
@@ -1517,7 +1675,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -452,6 +452,13 @@ type ServiceReport struct {
 	// present one if that has made progress for longer. Null if it is under 5 s.
 	// A start may take 30 s more than this, and at least 60 s.
 	StartDuration *durationpb.Duration `protobuf:"bytes,64,opt,name=start_duration,json=startDuration,proto3" json:"start_duration,omitempty"`
+	// It has failed or hung three times lately, and its peers have not.
+	Unsteady bool `protobuf:"varint,65,opt,name=unsteady,proto3" json:"unsteady,omitempty"`
+	// It has failed twice while it had the clients of a sick or unsteady peer, and so
+	// many nodes were ready and steady. 0 if that has not happened lately.
+	TooFewNodes uint32 `protobuf:"varint,66,opt,name=too_few_nodes,json=tooFewNodes,proto3" json:"too_few_nodes,omitempty"`
+	// The results for the silent nodes in HeartbeatAck.watch, sorted by node.
+	PortTests     []*PortTest `protobuf:"bytes,67,rep,name=port_tests,json=portTests,proto3" json:"port_tests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -647,6 +654,81 @@ func (x *ServiceReport) GetStartDuration() *durationpb.Duration {
 	return nil
 }
 
+func (x *ServiceReport) GetUnsteady() bool {
+	if x != nil {
+		return x.Unsteady
+	}
+	return false
+}
+
+func (x *ServiceReport) GetTooFewNodes() uint32 {
+	if x != nil {
+		return x.TooFewNodes
+	}
+	return 0
+}
+
+func (x *ServiceReport) GetPortTests() []*PortTest {
+	if x != nil {
+		return x.PortTests
+	}
+	return nil
+}
+
+// PortTest says whether a service of another node answers an agent. A missing
+// answer is reported only if the same port has answered that agent before.
+type PortTest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Answers       bool                   `protobuf:"varint,2,opt,name=answers,proto3" json:"answers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PortTest) Reset() {
+	*x = PortTest{}
+	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PortTest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PortTest) ProtoMessage() {}
+
+func (x *PortTest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PortTest.ProtoReflect.Descriptor instead.
+func (*PortTest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *PortTest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *PortTest) GetAnswers() bool {
+	if x != nil {
+		return x.Answers
+	}
+	return false
+}
+
 // Notice is an observation that is unknown, or a warning about a daemon.
 type Notice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -670,7 +752,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	mi := &file_roster_v1_assignment_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +764,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[2]
+	mi := &file_roster_v1_assignment_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +777,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Notice) GetUnknown() Observed {
@@ -757,7 +839,7 @@ type NodeAssignments struct {
 
 func (x *NodeAssignments) Reset() {
 	*x = NodeAssignments{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[3]
+	mi := &file_roster_v1_assignment_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +851,7 @@ func (x *NodeAssignments) String() string {
 func (*NodeAssignments) ProtoMessage() {}
 
 func (x *NodeAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[3]
+	mi := &file_roster_v1_assignment_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +864,7 @@ func (x *NodeAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAssignments.ProtoReflect.Descriptor instead.
 func (*NodeAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NodeAssignments) GetNode() string {
@@ -839,7 +921,7 @@ type ListAssignmentsRequest struct {
 
 func (x *ListAssignmentsRequest) Reset() {
 	*x = ListAssignmentsRequest{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[4]
+	mi := &file_roster_v1_assignment_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -851,7 +933,7 @@ func (x *ListAssignmentsRequest) String() string {
 func (*ListAssignmentsRequest) ProtoMessage() {}
 
 func (x *ListAssignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[4]
+	mi := &file_roster_v1_assignment_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -864,7 +946,7 @@ func (x *ListAssignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssignmentsRequest.ProtoReflect.Descriptor instead.
 func (*ListAssignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ListAssignmentsRequest) GetStale() bool {
@@ -915,7 +997,7 @@ type ListAssignmentsResponse struct {
 
 func (x *ListAssignmentsResponse) Reset() {
 	*x = ListAssignmentsResponse{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[5]
+	mi := &file_roster_v1_assignment_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +1009,7 @@ func (x *ListAssignmentsResponse) String() string {
 func (*ListAssignmentsResponse) ProtoMessage() {}
 
 func (x *ListAssignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[5]
+	mi := &file_roster_v1_assignment_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1022,7 @@ func (x *ListAssignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAssignmentsResponse.ProtoReflect.Descriptor instead.
 func (*ListAssignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ListAssignmentsResponse) GetNodes() []*NodeAssignments {
@@ -977,7 +1059,7 @@ type WatchAssignmentsRequest struct {
 
 func (x *WatchAssignmentsRequest) Reset() {
 	*x = WatchAssignmentsRequest{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[6]
+	mi := &file_roster_v1_assignment_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -989,7 +1071,7 @@ func (x *WatchAssignmentsRequest) String() string {
 func (*WatchAssignmentsRequest) ProtoMessage() {}
 
 func (x *WatchAssignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[6]
+	mi := &file_roster_v1_assignment_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1002,7 +1084,7 @@ func (x *WatchAssignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAssignmentsRequest.ProtoReflect.Descriptor instead.
 func (*WatchAssignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchAssignmentsRequest) GetAfterIndex() uint64 {
@@ -1040,7 +1122,7 @@ type WatchAssignmentsResponse struct {
 
 func (x *WatchAssignmentsResponse) Reset() {
 	*x = WatchAssignmentsResponse{}
-	mi := &file_roster_v1_assignment_proto_msgTypes[7]
+	mi := &file_roster_v1_assignment_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1134,7 @@ func (x *WatchAssignmentsResponse) String() string {
 func (*WatchAssignmentsResponse) ProtoMessage() {}
 
 func (x *WatchAssignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_assignment_proto_msgTypes[7]
+	mi := &file_roster_v1_assignment_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1147,7 @@ func (x *WatchAssignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAssignmentsResponse.ProtoReflect.Descriptor instead.
 func (*WatchAssignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_assignment_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WatchAssignmentsResponse) GetIndex() uint64 {
@@ -1130,7 +1212,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xb8\a\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xac\b\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1159,9 +1241,16 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"queue_kept\x18> \x01(\bR\tqueueKept\x122\n" +
 	"\tdiagnosis\x18? \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\x12@\n" +
-	"\x0estart_duration\x18@ \x01(\v2\x19.google.protobuf.DurationR\rstartDurationB\v\n" +
+	"\x0estart_duration\x18@ \x01(\v2\x19.google.protobuf.DurationR\rstartDuration\x12\x1a\n" +
+	"\bunsteady\x18A \x01(\bR\bunsteady\x12\"\n" +
+	"\rtoo_few_nodes\x18B \x01(\rR\vtooFewNodes\x122\n" +
+	"\n" +
+	"port_tests\x18C \x03(\v2\x13.roster.v1.PortTestR\tportTestsB\v\n" +
 	"\t_sessionsB\x12\n" +
-	"\x10_queued_messages\"\xe8\x01\n" +
+	"\x10_queued_messages\"8\n" +
+	"\bPortTest\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
+	"\aanswers\x18\x02 \x01(\bR\aanswers\"\xe8\x01\n" +
 	"\x06Notice\x12-\n" +
 	"\aunknown\x18\x01 \x01(\x0e2\x13.roster.v1.ObservedR\aunknown\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x12\n" +
@@ -1236,60 +1325,62 @@ func file_roster_v1_assignment_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_assignment_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_roster_v1_assignment_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_roster_v1_assignment_proto_goTypes = []any{
 	(Wanted)(0),                      // 0: roster.v1.Wanted
 	(ServiceState)(0),                // 1: roster.v1.ServiceState
 	(Observed)(0),                    // 2: roster.v1.Observed
 	(*Assignment)(nil),               // 3: roster.v1.Assignment
 	(*ServiceReport)(nil),            // 4: roster.v1.ServiceReport
-	(*Notice)(nil),                   // 5: roster.v1.Notice
-	(*NodeAssignments)(nil),          // 6: roster.v1.NodeAssignments
-	(*ListAssignmentsRequest)(nil),   // 7: roster.v1.ListAssignmentsRequest
-	(*ListAssignmentsResponse)(nil),  // 8: roster.v1.ListAssignmentsResponse
-	(*WatchAssignmentsRequest)(nil),  // 9: roster.v1.WatchAssignmentsRequest
-	(*WatchAssignmentsResponse)(nil), // 10: roster.v1.WatchAssignmentsResponse
-	(*Reason)(nil),                   // 11: roster.v1.Reason
-	(*timestamppb.Timestamp)(nil),    // 12: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),      // 13: google.protobuf.Duration
-	(Validity)(0),                    // 14: roster.v1.Validity
-	(*Signal)(nil),                   // 15: roster.v1.Signal
-	(*Diagnosis)(nil),                // 16: roster.v1.Diagnosis
+	(*PortTest)(nil),                 // 5: roster.v1.PortTest
+	(*Notice)(nil),                   // 6: roster.v1.Notice
+	(*NodeAssignments)(nil),          // 7: roster.v1.NodeAssignments
+	(*ListAssignmentsRequest)(nil),   // 8: roster.v1.ListAssignmentsRequest
+	(*ListAssignmentsResponse)(nil),  // 9: roster.v1.ListAssignmentsResponse
+	(*WatchAssignmentsRequest)(nil),  // 10: roster.v1.WatchAssignmentsRequest
+	(*WatchAssignmentsResponse)(nil), // 11: roster.v1.WatchAssignmentsResponse
+	(*Reason)(nil),                   // 12: roster.v1.Reason
+	(*timestamppb.Timestamp)(nil),    // 13: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),      // 14: google.protobuf.Duration
+	(Validity)(0),                    // 15: roster.v1.Validity
+	(*Signal)(nil),                   // 16: roster.v1.Signal
+	(*Diagnosis)(nil),                // 17: roster.v1.Diagnosis
 }
 var file_roster_v1_assignment_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Assignment.wanted:type_name -> roster.v1.Wanted
-	11, // 1: roster.v1.Assignment.reason:type_name -> roster.v1.Reason
-	12, // 2: roster.v1.Assignment.change_time:type_name -> google.protobuf.Timestamp
-	13, // 3: roster.v1.Assignment.drain_timeout:type_name -> google.protobuf.Duration
-	12, // 4: roster.v1.Assignment.unready_time:type_name -> google.protobuf.Timestamp
-	12, // 5: roster.v1.Assignment.restart_time:type_name -> google.protobuf.Timestamp
-	13, // 6: roster.v1.Assignment.drain_delay:type_name -> google.protobuf.Duration
-	12, // 7: roster.v1.Assignment.retry_time:type_name -> google.protobuf.Timestamp
-	13, // 8: roster.v1.Assignment.drain_idle:type_name -> google.protobuf.Duration
-	13, // 9: roster.v1.Assignment.dns_wait:type_name -> google.protobuf.Duration
+	12, // 1: roster.v1.Assignment.reason:type_name -> roster.v1.Reason
+	13, // 2: roster.v1.Assignment.change_time:type_name -> google.protobuf.Timestamp
+	14, // 3: roster.v1.Assignment.drain_timeout:type_name -> google.protobuf.Duration
+	13, // 4: roster.v1.Assignment.unready_time:type_name -> google.protobuf.Timestamp
+	13, // 5: roster.v1.Assignment.restart_time:type_name -> google.protobuf.Timestamp
+	14, // 6: roster.v1.Assignment.drain_delay:type_name -> google.protobuf.Duration
+	13, // 7: roster.v1.Assignment.retry_time:type_name -> google.protobuf.Timestamp
+	14, // 8: roster.v1.Assignment.drain_idle:type_name -> google.protobuf.Duration
+	14, // 9: roster.v1.Assignment.dns_wait:type_name -> google.protobuf.Duration
 	1,  // 10: roster.v1.ServiceReport.state:type_name -> roster.v1.ServiceState
-	12, // 11: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
-	12, // 12: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
-	5,  // 13: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
-	14, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
-	15, // 15: roster.v1.ServiceReport.signals:type_name -> roster.v1.Signal
-	16, // 16: roster.v1.ServiceReport.diagnosis:type_name -> roster.v1.Diagnosis
-	13, // 17: roster.v1.ServiceReport.start_duration:type_name -> google.protobuf.Duration
-	2,  // 18: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	12, // 19: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	16, // 20: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
-	3,  // 21: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	6,  // 22: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	6,  // 23: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 24: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	9,  // 25: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	8,  // 26: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	10, // 27: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	26, // [26:28] is the sub-list for method output_type
-	24, // [24:26] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	13, // 11: roster.v1.ServiceReport.change_time:type_name -> google.protobuf.Timestamp
+	13, // 12: roster.v1.ServiceReport.retry_time:type_name -> google.protobuf.Timestamp
+	6,  // 13: roster.v1.ServiceReport.notices:type_name -> roster.v1.Notice
+	15, // 14: roster.v1.ServiceReport.certificate:type_name -> roster.v1.Validity
+	16, // 15: roster.v1.ServiceReport.signals:type_name -> roster.v1.Signal
+	17, // 16: roster.v1.ServiceReport.diagnosis:type_name -> roster.v1.Diagnosis
+	14, // 17: roster.v1.ServiceReport.start_duration:type_name -> google.protobuf.Duration
+	5,  // 18: roster.v1.ServiceReport.port_tests:type_name -> roster.v1.PortTest
+	2,  // 19: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	13, // 20: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	17, // 21: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
+	3,  // 22: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	7,  // 23: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 24: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	8,  // 25: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	10, // 26: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	9,  // 27: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	11, // 28: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	27, // [27:29] is the sub-list for method output_type
+	25, // [25:27] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }
@@ -1307,7 +1398,7 @@ func file_roster_v1_assignment_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_assignment_proto_rawDesc), len(file_roster_v1_assignment_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

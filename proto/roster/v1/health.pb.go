@@ -24,7 +24,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Grade says how well a service works. A greater value is worse.
+// Grade says how well a service works. From best to worst, the grades are good,
+// unknown, unsteady, impaired and gone.
 type Grade int32
 
 const (
@@ -37,6 +38,8 @@ const (
 	Grade_GRADE_IMPAIRED Grade = 3
 	// It accepts no connections, or its node is down.
 	Grade_GRADE_GONE Grade = 4
+	// It works now, but keeps failing.
+	Grade_GRADE_UNSTEADY Grade = 5
 )
 
 // Enum value maps for Grade.
@@ -47,6 +50,7 @@ var (
 		2: "GRADE_UNKNOWN",
 		3: "GRADE_IMPAIRED",
 		4: "GRADE_GONE",
+		5: "GRADE_UNSTEADY",
 	}
 	Grade_value = map[string]int32{
 		"GRADE_UNSPECIFIED": 0,
@@ -54,6 +58,7 @@ var (
 		"GRADE_UNKNOWN":     2,
 		"GRADE_IMPAIRED":    3,
 		"GRADE_GONE":        4,
+		"GRADE_UNSTEADY":    5,
 	}
 )
 
@@ -531,7 +536,7 @@ const file_roster_v1_health_proto_rawDesc = "" +
 	"\x05grade\x18\x03 \x01(\x0e2\x10.roster.v1.GradeR\x05grade\"Q\n" +
 	"\x05Spare\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x124\n" +
-	"\bservices\x18\x02 \x03(\v2\x18.roster.v1.ServiceHealthR\bservices*e\n" +
+	"\bservices\x18\x02 \x03(\v2\x18.roster.v1.ServiceHealthR\bservices*y\n" +
 	"\x05Grade\x12\x15\n" +
 	"\x11GRADE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -539,7 +544,8 @@ const file_roster_v1_health_proto_rawDesc = "" +
 	"\rGRADE_UNKNOWN\x10\x02\x12\x12\n" +
 	"\x0eGRADE_IMPAIRED\x10\x03\x12\x0e\n" +
 	"\n" +
-	"GRADE_GONE\x10\x04*t\n" +
+	"GRADE_GONE\x10\x04\x12\x12\n" +
+	"\x0eGRADE_UNSTEADY\x10\x05*t\n" +
 	"\vSignalValue\x12\x1c\n" +
 	"\x18SIGNAL_VALUE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11SIGNAL_VALUE_TRUE\x10\x01\x12\x18\n" +

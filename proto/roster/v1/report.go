@@ -12,12 +12,22 @@ func (x Validity) Accepted() bool { return x != Validity_VALIDITY_UNSPECIFIED &&
 
 // SameState reports whether two reports differ at most in their texts, notices, counts and times.
 func (x *ServiceReport) SameState(y *ServiceReport) bool {
-	flags := func(r *ServiceReport) [9]bool {
-		return [...]bool{r.GetDaemonStopped(), r.GetQueueKept(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked()}
+	flags := func(r *ServiceReport) [10]bool {
+		return [...]bool{
+			r.GetDaemonStopped(), r.GetQueueKept(), r.GetGone(), r.GetStandby(), r.GetCheckFailed(), r.GetCheckFailedLong(),
+			r.GetPortClosed(), r.GetRefusesClients(), r.GetUnchecked(), r.GetUnsteady(),
+		}
 	}
 	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y) &&
-		x.GetStartDuration().AsDuration() == y.GetStartDuration().AsDuration() &&
-		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult)
+		x.GetTooFewNodes() == y.GetTooFewNodes() && x.GetStartDuration().AsDuration() == y.GetStartDuration().AsDuration() &&
+		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult) && x.SamePortTests(y)
+}
+
+// SamePortTests reports whether two reports have the same results for silent nodes.
+func (x *ServiceReport) SamePortTests(y *ServiceReport) bool {
+	return slices.EqualFunc(x.GetPortTests(), y.GetPortTests(), func(a, b *PortTest) bool {
+		return a.GetNode() == b.GetNode() && a.GetAnswers() == b.GetAnswers()
+	})
 }
 
 // sameResult reports whether two signals differ at most in the words of their details and the times of their change.

@@ -15,6 +15,7 @@ from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 from roster.v1 import assignment_pb2 as roster_dot_v1_dot_assignment__pb2
 from roster.v1 import daemon_pb2 as roster_dot_v1_dot_daemon__pb2
+from roster.v1 import endpoint_pb2 as roster_dot_v1_dot_endpoint__pb2
 from roster.v1 import load_pb2 as roster_dot_v1_dot_load__pb2
 from roster.v1 import node_pb2 as roster_dot_v1_dot_node__pb2
 from roster.v1 import queue_pb2 as roster_dot_v1_dot_queue__pb2
@@ -22,7 +23,7 @@ from roster.v1 import revocation_pb2 as roster_dot_v1_dot_revocation__pb2
 from roster.v1 import user_group_pb2 as roster_dot_v1_dot_user__group__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\x1a\x1aroster/v1/user_group.proto\"i\n\x0eSessionRequest\x12!\n\x05hello\x18\x01 \x01(\x0b\x32\x10.roster.v1.HelloH\x00\x12)\n\theartbeat\x18\x02 \x01(\x0b\x32\x14.roster.v1.HeartbeatH\x00\x42\t\n\x07message\"\xdb\x01\n\x05Hello\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0c\n\x04node\x18\x02 \x01(\t\x12\x10\n\x08instance\x18\x03 \x01(\t\x12%\n\x06\x63laims\x18\x04 \x01(\x0b\x32\x15.roster.v1.NodeClaims\x12\r\n\x05\x65poch\x18\x05 \x01(\x04\x12\x12\n\ngeneration\x18\x06 \x01(\x04\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x0f\n\x07process\x18\x08 \x01(\t\x12\r\n\x05trust\x18\t \x01(\r\x12\x12\n\ncapability\x18\n \x01(\r\x12\x0f\n\x07\x62oot_id\x18< \x01(\t\"\xf4\x01\n\tHeartbeat\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12\x12\n\ngeneration\x18\x03 \x01(\x04\x12)\n\x07reports\x18\x04 \x03(\x0b\x32\x18.roster.v1.ServiceReport\x12\x13\n\x0bhost_freeze\x18\x05 \x01(\t\x12\r\n\x05\x61head\x18\x06 \x01(\x08\x12\x14\n\x0chost_members\x18\n \x03(\t\x12#\n\x07\x66igures\x18\x32 \x01(\x0b\x32\x12.roster.v1.Figures\x12(\n\x07\x64\x61\x65mons\x18\x46 \x03(\x0b\x32\x17.roster.v1.DaemonReport\"\x94\x01\n\x0fSessionResponse\x12%\n\x07welcome\x18\x01 \x01(\x0b\x32\x12.roster.v1.WelcomeH\x00\x12\'\n\x03set\x18\x02 \x01(\x0b\x32\x18.roster.v1.AssignmentSetH\x00\x12&\n\x03\x61\x63k\x18\x03 \x01(\x0b\x32\x17.roster.v1.HeartbeatAckH\x00\x42\t\n\x07message\"\xbf\x02\n\x07Welcome\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\x35\n\x12heartbeat_interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07members\x18\x05 \x03(\t\x12.\n\x0frevoked_members\x18\x06 \x03(\x0b\x32\x15.roster.v1.Revocation\x12=\n\x0euser_groupings\x18\x07 \x03(\x0b\x32%.roster.v1.Welcome.UserGroupingsEntry\x1aI\n\x12UserGroupingsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\"\n\x05value\x18\x02 \x01(\x0e\x32\x13.roster.v1.Grouping:\x02\x38\x01\"\xcf\x02\n\rAssignmentSet\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12*\n\x0b\x61ssignments\x18\x03 \x03(\x0b\x32\x15.roster.v1.Assignment\x12\r\n\x05\x65mpty\x18\x04 \x01(\x08\x12\x0f\n\x07observe\x18\x05 \x01(\x08\x12*\n\x07\x66reezes\x18\x06 \x03(\x0b\x32\x19.roster.v1.FrozenServices\x12)\n\nsupersedes\x18\x07 \x01(\x0b\x32\x15.roster.v1.SetVersion\x12\x14\n\x0cstop_daemons\x18< \x01(\x08\x12\x12\n\nneeds_pool\x18= \x01(\x08\x12\x14\n\x0cplaced_tasks\x18> \x03(\t\x12\x15\n\rstandby_tasks\x18? \x03(\t\x12\x12\n\nkeep_queue\x18@ \x01(\x08\x12\r\n\x05\x64rain\x18\x41 \x01(\x08\"\xbd\x01\n\x0e\x46rozenServices\x12\r\n\x05scope\x18\x01 \x01(\t\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12\x10\n\x08services\x18\x03 \x03(\t\x12\x12\n\nno_restart\x18\x04 \x01(\x08\x12\x35\n\x12remaining_duration\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12/\n\x0b\x65xpire_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xfb\x07\n\x0cHeartbeatAck\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x12\n\nhas_leader\x18\x02 \x01(\x08\x12\x0f\n\x07members\x18\x03 \x03(\t\x12.\n\x0frevoked_members\x18\x05 \x03(\x0b\x32\x15.roster.v1.Revocation\x12\r\n\x05trust\x18\x04 \x01(\r\x12*\n\x07refused\x18\x06 \x03(\x0b\x32\x19.roster.v1.RefusedService\x12\x15\n\rfailed_checks\x18\x07 \x01(\r\x12\x35\n\x07weights\x18\x08 \x03(\x0b\x32$.roster.v1.HeartbeatAck.WeightsEntry\x12\x42\n\x0enormal_weights\x18\t \x03(\x0b\x32*.roster.v1.HeartbeatAck.NormalWeightsEntry\x12\x15\n\rguards_stores\x18\x46 \x01(\x08\x12-\n\rstore_answers\x18G \x03(\x0b\x32\x16.roster.v1.StoreAnswer\x12(\n\nqueue_move\x18H \x01(\x0b\x32\x14.roster.v1.QueueMove\x12.\n\x0cqueue_target\x18I \x01(\x0b\x32\x18.roster.v1.QueueHandover\x12-\n\rqueue_sources\x18J \x03(\x0b\x32\x16.roster.v1.QueueSource\x12\x16\n\x0esender_domains\x18K \x03(\t\x12\x13\n\x0bspf_include\x18L \x01(\t\x12\x14\n\x0creload_harms\x18M \x03(\t\x12\x16\n\x0eguards_reloads\x18N \x01(\x08\x12(\n\nuser_table\x18O \x01(\x0b\x32\x14.roster.v1.UserTable\x12\x30\n\x0c\x66\x61ilure_time\x18P \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07\x64rained\x18Q \x01(\x08\x12\x31\n\x0f\x66\x61iling_domains\x18R \x03(\x0b\x32\x18.roster.v1.FailingDomain\x12\x16\n\x0e\x61llows_repairs\x18S \x01(\x08\x12\x16\n\x0erepair_refusal\x18T \x01(\t\x12\x15\n\rshared_faults\x18U \x03(\t\x12\x0f\n\x07outages\x18V \x03(\t\x12/\n\x0esession_orders\x18W \x03(\x0b\x32\x17.roster.v1.SessionOrder\x1a.\n\x0cWeightsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\x1a\x34\n\x12NormalWeightsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\"\x8d\x01\n\x0cSessionOrder\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x0f\n\x07\x61ttempt\x18\x02 \x01(\x04\x12\r\n\x05round\x18\x03 \x01(\r\x12\x0c\n\x04most\x18\x04 \x01(\r\x12\x0c\n\x04keep\x18\x05 \x01(\r\x12\x30\n\ridle_duration\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\"n\n\x0eRefusedService\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x14\n\x0c\x65nd_sessions\x18\x02 \x01(\x08\x12\x35\n\x12\x65nd_after_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration2T\n\x0c\x41gentService\x12\x44\n\x07Session\x12\x19.roster.v1.SessionRequest\x1a\x1a.roster.v1.SessionResponse(\x01\x30\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15roster/v1/agent.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a\x14roster/v1/load.proto\x1a\x14roster/v1/node.proto\x1a\x15roster/v1/queue.proto\x1a\x1aroster/v1/revocation.proto\x1a\x1aroster/v1/user_group.proto\"i\n\x0eSessionRequest\x12!\n\x05hello\x18\x01 \x01(\x0b\x32\x10.roster.v1.HelloH\x00\x12)\n\theartbeat\x18\x02 \x01(\x0b\x32\x14.roster.v1.HeartbeatH\x00\x42\t\n\x07message\"\xdb\x01\n\x05Hello\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0c\n\x04node\x18\x02 \x01(\t\x12\x10\n\x08instance\x18\x03 \x01(\t\x12%\n\x06\x63laims\x18\x04 \x01(\x0b\x32\x15.roster.v1.NodeClaims\x12\r\n\x05\x65poch\x18\x05 \x01(\x04\x12\x12\n\ngeneration\x18\x06 \x01(\x04\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x0f\n\x07process\x18\x08 \x01(\t\x12\r\n\x05trust\x18\t \x01(\r\x12\x12\n\ncapability\x18\n \x01(\r\x12\x0f\n\x07\x62oot_id\x18< \x01(\t\"\xf4\x01\n\tHeartbeat\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12\x12\n\ngeneration\x18\x03 \x01(\x04\x12)\n\x07reports\x18\x04 \x03(\x0b\x32\x18.roster.v1.ServiceReport\x12\x13\n\x0bhost_freeze\x18\x05 \x01(\t\x12\r\n\x05\x61head\x18\x06 \x01(\x08\x12\x14\n\x0chost_members\x18\n \x03(\t\x12#\n\x07\x66igures\x18\x32 \x01(\x0b\x32\x12.roster.v1.Figures\x12(\n\x07\x64\x61\x65mons\x18\x46 \x03(\x0b\x32\x17.roster.v1.DaemonReport\"\x94\x01\n\x0fSessionResponse\x12%\n\x07welcome\x18\x01 \x01(\x0b\x32\x12.roster.v1.WelcomeH\x00\x12\'\n\x03set\x18\x02 \x01(\x0b\x32\x18.roster.v1.AssignmentSetH\x00\x12&\n\x03\x61\x63k\x18\x03 \x01(\x0b\x32\x17.roster.v1.HeartbeatAckH\x00\x42\t\n\x07message\"\xbf\x02\n\x07Welcome\x12\x12\n\ncluster_id\x18\x01 \x01(\t\x12\x0f\n\x07\x63luster\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\x35\n\x12heartbeat_interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07members\x18\x05 \x03(\t\x12.\n\x0frevoked_members\x18\x06 \x03(\x0b\x32\x15.roster.v1.Revocation\x12=\n\x0euser_groupings\x18\x07 \x03(\x0b\x32%.roster.v1.Welcome.UserGroupingsEntry\x1aI\n\x12UserGroupingsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\"\n\x05value\x18\x02 \x01(\x0e\x32\x13.roster.v1.Grouping:\x02\x38\x01\"\xcf\x02\n\rAssignmentSet\x12\r\n\x05\x65poch\x18\x01 \x01(\x04\x12\x12\n\ngeneration\x18\x02 \x01(\x04\x12*\n\x0b\x61ssignments\x18\x03 \x03(\x0b\x32\x15.roster.v1.Assignment\x12\r\n\x05\x65mpty\x18\x04 \x01(\x08\x12\x0f\n\x07observe\x18\x05 \x01(\x08\x12*\n\x07\x66reezes\x18\x06 \x03(\x0b\x32\x19.roster.v1.FrozenServices\x12)\n\nsupersedes\x18\x07 \x01(\x0b\x32\x15.roster.v1.SetVersion\x12\x14\n\x0cstop_daemons\x18< \x01(\x08\x12\x12\n\nneeds_pool\x18= \x01(\x08\x12\x14\n\x0cplaced_tasks\x18> \x03(\t\x12\x15\n\rstandby_tasks\x18? \x03(\t\x12\x12\n\nkeep_queue\x18@ \x01(\x08\x12\r\n\x05\x64rain\x18\x41 \x01(\x08\"\xbd\x01\n\x0e\x46rozenServices\x12\r\n\x05scope\x18\x01 \x01(\t\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12\x10\n\x08services\x18\x03 \x03(\t\x12\x12\n\nno_restart\x18\x04 \x01(\x08\x12\x35\n\x12remaining_duration\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12/\n\x0b\x65xpire_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\x9a\t\n\x0cHeartbeatAck\x12\x10\n\x08sequence\x18\x01 \x01(\x04\x12\x12\n\nhas_leader\x18\x02 \x01(\x08\x12\x0f\n\x07members\x18\x03 \x03(\t\x12.\n\x0frevoked_members\x18\x05 \x03(\x0b\x32\x15.roster.v1.Revocation\x12\r\n\x05trust\x18\x04 \x01(\r\x12*\n\x07refused\x18\x06 \x03(\x0b\x32\x19.roster.v1.RefusedService\x12\x15\n\rfailed_checks\x18\x07 \x01(\r\x12\x35\n\x07weights\x18\x08 \x03(\x0b\x32$.roster.v1.HeartbeatAck.WeightsEntry\x12\x42\n\x0enormal_weights\x18\t \x03(\x0b\x32*.roster.v1.HeartbeatAck.NormalWeightsEntry\x12\x15\n\rguards_stores\x18\x46 \x01(\x08\x12-\n\rstore_answers\x18G \x03(\x0b\x32\x16.roster.v1.StoreAnswer\x12(\n\nqueue_move\x18H \x01(\x0b\x32\x14.roster.v1.QueueMove\x12.\n\x0cqueue_target\x18I \x01(\x0b\x32\x18.roster.v1.QueueHandover\x12-\n\rqueue_sources\x18J \x03(\x0b\x32\x16.roster.v1.QueueSource\x12\x16\n\x0esender_domains\x18K \x03(\t\x12\x13\n\x0bspf_include\x18L \x01(\t\x12\x14\n\x0creload_harms\x18M \x03(\t\x12\x16\n\x0eguards_reloads\x18N \x01(\x08\x12(\n\nuser_table\x18O \x01(\x0b\x32\x14.roster.v1.UserTable\x12\x30\n\x0c\x66\x61ilure_time\x18P \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07\x64rained\x18Q \x01(\x08\x12\x31\n\x0f\x66\x61iling_domains\x18R \x03(\x0b\x32\x18.roster.v1.FailingDomain\x12\x16\n\x0e\x61llows_repairs\x18S \x01(\x08\x12\x16\n\x0erepair_refusal\x18T \x01(\t\x12\x15\n\rshared_faults\x18U \x03(\t\x12\x0f\n\x07outages\x18V \x03(\t\x12/\n\x0esession_orders\x18W \x03(\x0b\x32\x17.roster.v1.SessionOrder\x12\x37\n\x08\x63overing\x18X \x03(\x0b\x32%.roster.v1.HeartbeatAck.CoveringEntry\x12\x0e\n\x06needed\x18Y \x03(\t\x12#\n\x05watch\x18Z \x01(\x0b\x32\x14.roster.v1.PortWatch\x1a.\n\x0cWeightsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\x1a\x34\n\x12NormalWeightsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\x1a/\n\rCoveringEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\r:\x02\x38\x01\"2\n\tPortWatch\x12%\n\x05ports\x18\x01 \x03(\x0b\x32\x16.roster.v1.WatchedPort\"R\n\x0bWatchedPort\x12\x0c\n\x04node\x18\x01 \x01(\t\x12%\n\x08\x65ndpoint\x18\x02 \x01(\x0b\x32\x13.roster.v1.Endpoint\x12\x0e\n\x06silent\x18\x03 \x01(\x08\"\x8d\x01\n\x0cSessionOrder\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x0f\n\x07\x61ttempt\x18\x02 \x01(\x04\x12\r\n\x05round\x18\x03 \x01(\r\x12\x0c\n\x04most\x18\x04 \x01(\r\x12\x0c\n\x04keep\x18\x05 \x01(\r\x12\x30\n\ridle_duration\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\"n\n\x0eRefusedService\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x14\n\x0c\x65nd_sessions\x18\x02 \x01(\x08\x12\x35\n\x12\x65nd_after_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration2T\n\x0c\x41gentService\x12\x44\n\x07Session\x12\x19.roster.v1.SessionRequest\x1a\x1a.roster.v1.SessionResponse(\x01\x30\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.agent_pb2', globals())
@@ -36,32 +37,40 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _HEARTBEATACK_WEIGHTSENTRY._serialized_options = b'8\001'
   _HEARTBEATACK_NORMALWEIGHTSENTRY._options = None
   _HEARTBEATACK_NORMALWEIGHTSENTRY._serialized_options = b'8\001'
-  _SESSIONREQUEST._serialized_start=276
-  _SESSIONREQUEST._serialized_end=381
-  _HELLO._serialized_start=384
-  _HELLO._serialized_end=603
-  _HEARTBEAT._serialized_start=606
-  _HEARTBEAT._serialized_end=850
-  _SESSIONRESPONSE._serialized_start=853
-  _SESSIONRESPONSE._serialized_end=1001
-  _WELCOME._serialized_start=1004
-  _WELCOME._serialized_end=1323
-  _WELCOME_USERGROUPINGSENTRY._serialized_start=1250
-  _WELCOME_USERGROUPINGSENTRY._serialized_end=1323
-  _ASSIGNMENTSET._serialized_start=1326
-  _ASSIGNMENTSET._serialized_end=1661
-  _FROZENSERVICES._serialized_start=1664
-  _FROZENSERVICES._serialized_end=1853
-  _HEARTBEATACK._serialized_start=1856
-  _HEARTBEATACK._serialized_end=2875
-  _HEARTBEATACK_WEIGHTSENTRY._serialized_start=2775
-  _HEARTBEATACK_WEIGHTSENTRY._serialized_end=2821
-  _HEARTBEATACK_NORMALWEIGHTSENTRY._serialized_start=2823
-  _HEARTBEATACK_NORMALWEIGHTSENTRY._serialized_end=2875
-  _SESSIONORDER._serialized_start=2878
-  _SESSIONORDER._serialized_end=3019
-  _REFUSEDSERVICE._serialized_start=3021
-  _REFUSEDSERVICE._serialized_end=3131
-  _AGENTSERVICE._serialized_start=3133
-  _AGENTSERVICE._serialized_end=3217
+  _HEARTBEATACK_COVERINGENTRY._options = None
+  _HEARTBEATACK_COVERINGENTRY._serialized_options = b'8\001'
+  _SESSIONREQUEST._serialized_start=302
+  _SESSIONREQUEST._serialized_end=407
+  _HELLO._serialized_start=410
+  _HELLO._serialized_end=629
+  _HEARTBEAT._serialized_start=632
+  _HEARTBEAT._serialized_end=876
+  _SESSIONRESPONSE._serialized_start=879
+  _SESSIONRESPONSE._serialized_end=1027
+  _WELCOME._serialized_start=1030
+  _WELCOME._serialized_end=1349
+  _WELCOME_USERGROUPINGSENTRY._serialized_start=1276
+  _WELCOME_USERGROUPINGSENTRY._serialized_end=1349
+  _ASSIGNMENTSET._serialized_start=1352
+  _ASSIGNMENTSET._serialized_end=1687
+  _FROZENSERVICES._serialized_start=1690
+  _FROZENSERVICES._serialized_end=1879
+  _HEARTBEATACK._serialized_start=1882
+  _HEARTBEATACK._serialized_end=3060
+  _HEARTBEATACK_WEIGHTSENTRY._serialized_start=2911
+  _HEARTBEATACK_WEIGHTSENTRY._serialized_end=2957
+  _HEARTBEATACK_NORMALWEIGHTSENTRY._serialized_start=2959
+  _HEARTBEATACK_NORMALWEIGHTSENTRY._serialized_end=3011
+  _HEARTBEATACK_COVERINGENTRY._serialized_start=3013
+  _HEARTBEATACK_COVERINGENTRY._serialized_end=3060
+  _PORTWATCH._serialized_start=3062
+  _PORTWATCH._serialized_end=3112
+  _WATCHEDPORT._serialized_start=3114
+  _WATCHEDPORT._serialized_end=3196
+  _SESSIONORDER._serialized_start=3199
+  _SESSIONORDER._serialized_end=3340
+  _REFUSEDSERVICE._serialized_start=3342
+  _REFUSEDSERVICE._serialized_end=3452
+  _AGENTSERVICE._serialized_start=3454
+  _AGENTSERVICE._serialized_end=3538
 # @@protoc_insertion_point(module_scope)

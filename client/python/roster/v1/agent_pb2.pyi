@@ -10,6 +10,7 @@ import google.protobuf.message
 import google.protobuf.timestamp_pb2
 import roster.v1.assignment_pb2
 import roster.v1.daemon_pb2
+import roster.v1.endpoint_pb2
 import roster.v1.load_pb2
 import roster.v1.node_pb2
 import roster.v1.queue_pb2
@@ -410,6 +411,19 @@ class HeartbeatAck(google.protobuf.message.Message):
             ) -> None: ...
         def ClearField(self, field_name: typing_extensions.Literal["key",b"key","value",b"value"]) -> None: ...
 
+    class CoveringEntry(google.protobuf.message.Message):
+        DESCRIPTOR: google.protobuf.descriptor.Descriptor
+        KEY_FIELD_NUMBER: builtins.int
+        VALUE_FIELD_NUMBER: builtins.int
+        key: typing.Text
+        value: builtins.int
+        def __init__(self,
+            *,
+            key: typing.Text = ...,
+            value: builtins.int = ...,
+            ) -> None: ...
+        def ClearField(self, field_name: typing_extensions.Literal["key",b"key","value",b"value"]) -> None: ...
+
     SEQUENCE_FIELD_NUMBER: builtins.int
     HAS_LEADER_FIELD_NUMBER: builtins.int
     MEMBERS_FIELD_NUMBER: builtins.int
@@ -437,6 +451,9 @@ class HeartbeatAck(google.protobuf.message.Message):
     SHARED_FAULTS_FIELD_NUMBER: builtins.int
     OUTAGES_FIELD_NUMBER: builtins.int
     SESSION_ORDERS_FIELD_NUMBER: builtins.int
+    COVERING_FIELD_NUMBER: builtins.int
+    NEEDED_FIELD_NUMBER: builtins.int
+    WATCH_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     has_leader: builtins.bool
     """False while the member knows of no leader."""
@@ -566,6 +583,24 @@ class HeartbeatAck(google.protobuf.message.Message):
         capability 5 get it.
         """
         pass
+    @property
+    def covering(self) -> google.protobuf.internal.containers.ScalarMap[typing.Text, builtins.int]:
+        """The node's services that have a sick or unsteady peer, with the number of nodes
+        that are ready and steady. A failure of theirs may come from that peer's clients.
+        """
+        pass
+    @property
+    def needed(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The node's sick or unsteady services that keep their full weight, because
+        their peers lack room.
+        """
+        pass
+    @property
+    def watch(self) -> global___PortWatch:
+        """The ports of other nodes that the agent tests. Null if they are as in the last
+        acknowledgement of this session.
+        """
+        pass
     def __init__(self,
         *,
         sequence: builtins.int = ...,
@@ -595,10 +630,50 @@ class HeartbeatAck(google.protobuf.message.Message):
         shared_faults: typing.Optional[typing.Iterable[typing.Text]] = ...,
         outages: typing.Optional[typing.Iterable[typing.Text]] = ...,
         session_orders: typing.Optional[typing.Iterable[global___SessionOrder]] = ...,
+        covering: typing.Optional[typing.Mapping[typing.Text, builtins.int]] = ...,
+        needed: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        watch: typing.Optional[global___PortWatch] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","weights",b"weights"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights"]) -> None: ...
 global___HeartbeatAck = HeartbeatAck
+
+class PortWatch(google.protobuf.message.Message):
+    """PortWatch has all ports that one agent tests."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    PORTS_FIELD_NUMBER: builtins.int
+    @property
+    def ports(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___WatchedPort]: ...
+    def __init__(self,
+        *,
+        ports: typing.Optional[typing.Iterable[global___WatchedPort]] = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["ports",b"ports"]) -> None: ...
+global___PortWatch = PortWatch
+
+class WatchedPort(google.protobuf.message.Message):
+    """WatchedPort is the port of a service on another node."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    NODE_FIELD_NUMBER: builtins.int
+    ENDPOINT_FIELD_NUMBER: builtins.int
+    SILENT_FIELD_NUMBER: builtins.int
+    node: typing.Text
+    @property
+    def endpoint(self) -> roster.v1.endpoint_pb2.Endpoint: ...
+    silent: builtins.bool
+    """The members do not hear that node, so its port is tested often, and the result
+    is reported.
+    """
+
+    def __init__(self,
+        *,
+        node: typing.Text = ...,
+        endpoint: typing.Optional[roster.v1.endpoint_pb2.Endpoint] = ...,
+        silent: builtins.bool = ...,
+        ) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["endpoint",b"endpoint"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["endpoint",b"endpoint","node",b"node","silent",b"silent"]) -> None: ...
+global___WatchedPort = WatchedPort
 
 class SessionOrder(google.protobuf.message.Message):
     """SessionOrder is a node's part in evening out the sessions of a service. The

@@ -269,6 +269,9 @@ class ServiceReport(google.protobuf.message.Message):
     QUEUE_KEPT_FIELD_NUMBER: builtins.int
     DIAGNOSIS_FIELD_NUMBER: builtins.int
     START_DURATION_FIELD_NUMBER: builtins.int
+    UNSTEADY_FIELD_NUMBER: builtins.int
+    TOO_FEW_NODES_FIELD_NUMBER: builtins.int
+    PORT_TESTS_FIELD_NUMBER: builtins.int
     service: typing.Text
     state: global___ServiceState.ValueType
     @property
@@ -357,6 +360,18 @@ class ServiceReport(google.protobuf.message.Message):
         A start may take 30 s more than this, and at least 60 s.
         """
         pass
+    unsteady: builtins.bool
+    """It has failed or hung three times lately, and its peers have not."""
+
+    too_few_nodes: builtins.int
+    """It has failed twice while it had the clients of a sick or unsteady peer, and so
+    many nodes were ready and steady. 0 if that has not happened lately.
+    """
+
+    @property
+    def port_tests(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___PortTest]:
+        """The results for the silent nodes in HeartbeatAck.watch, sorted by node."""
+        pass
     def __init__(self,
         *,
         service: typing.Text = ...,
@@ -382,14 +397,34 @@ class ServiceReport(google.protobuf.message.Message):
         queue_kept: builtins.bool = ...,
         diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         start_duration: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
+        unsteady: builtins.bool = ...,
+        too_few_nodes: builtins.int = ...,
+        port_tests: typing.Optional[typing.Iterable[global___PortTest]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","change_time",b"change_time","diagnosis",b"diagnosis","queued_messages",b"queued_messages","retry_time",b"retry_time","sessions",b"sessions","start_duration",b"start_duration"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","certificate",b"certificate","change_time",b"change_time","check_failed",b"check_failed","check_failed_long",b"check_failed_long","daemon_stopped",b"daemon_stopped","detail",b"detail","diagnosis",b"diagnosis","gone",b"gone","notices",b"notices","pid",b"pid","port_closed",b"port_closed","queue_kept",b"queue_kept","queued_messages",b"queued_messages","refuses_clients",b"refuses_clients","retry_time",b"retry_time","service",b"service","sessions",b"sessions","signals",b"signals","standby",b"standby","start_duration",b"start_duration","state",b"state","unchecked",b"unchecked","unplaced",b"unplaced"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","certificate",b"certificate","change_time",b"change_time","check_failed",b"check_failed","check_failed_long",b"check_failed_long","daemon_stopped",b"daemon_stopped","detail",b"detail","diagnosis",b"diagnosis","gone",b"gone","notices",b"notices","pid",b"pid","port_closed",b"port_closed","port_tests",b"port_tests","queue_kept",b"queue_kept","queued_messages",b"queued_messages","refuses_clients",b"refuses_clients","retry_time",b"retry_time","service",b"service","sessions",b"sessions","signals",b"signals","standby",b"standby","start_duration",b"start_duration","state",b"state","too_few_nodes",b"too_few_nodes","unchecked",b"unchecked","unplaced",b"unplaced","unsteady",b"unsteady"]) -> None: ...
     @typing.overload
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_queued_messages",b"_queued_messages"]) -> typing.Optional[typing_extensions.Literal["queued_messages"]]: ...
     @typing.overload
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_sessions",b"_sessions"]) -> typing.Optional[typing_extensions.Literal["sessions"]]: ...
 global___ServiceReport = ServiceReport
+
+class PortTest(google.protobuf.message.Message):
+    """PortTest says whether a service of another node answers an agent. A missing
+    answer is reported only if the same port has answered that agent before.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    NODE_FIELD_NUMBER: builtins.int
+    ANSWERS_FIELD_NUMBER: builtins.int
+    node: typing.Text
+    answers: builtins.bool
+    def __init__(self,
+        *,
+        node: typing.Text = ...,
+        answers: builtins.bool = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["answers",b"answers","node",b"node"]) -> None: ...
+global___PortTest = PortTest
 
 class Notice(google.protobuf.message.Message):
     """Notice is an observation that is unknown, or a warning about a daemon."""

@@ -32,8 +32,13 @@ class _GradeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumType
     GRADE_GONE: _Grade.ValueType  # 4
     """It accepts no connections, or its node is down."""
 
+    GRADE_UNSTEADY: _Grade.ValueType  # 5
+    """It works now, but keeps failing."""
+
 class Grade(_Grade, metaclass=_GradeEnumTypeWrapper):
-    """Grade says how well a service works. A greater value is worse."""
+    """Grade says how well a service works. From best to worst, the grades are good,
+    unknown, unsteady, impaired and gone.
+    """
     pass
 
 GRADE_UNSPECIFIED: Grade.ValueType  # 0
@@ -48,6 +53,9 @@ GRADE_IMPAIRED: Grade.ValueType  # 3
 
 GRADE_GONE: Grade.ValueType  # 4
 """It accepts no connections, or its node is down."""
+
+GRADE_UNSTEADY: Grade.ValueType  # 5
+"""It works now, but keeps failing."""
 
 global___Grade = Grade
 
