@@ -73,7 +73,7 @@ func (t *table) beginFence(f Fencing) {
 		if _, tested := t.answers(h); tested {
 			h.WasLost = true
 		}
-		by := slice.Filter(t.fencers(), func(o *host) bool { _, tested := o.report.GetAnswers()[h.GetTicket()]; return tested })
+		by := slice.Filter(t.fencers(), func(o *host) bool { return t.mayRun(o, h) })
 		slices.SortStableFunc(by, func(a, b *host) int {
 			return cmp.Compare(fenceTest(a.node, h.GetNode()), fenceTest(b.node, h.GetNode()))
 		})
@@ -82,6 +82,15 @@ func (t *table) beginFence(f Fencing) {
 			t.Fence, busy = &v1.Fence{Id: t.next, Node: h.GetNode(), Ticket: h.GetTicket(), Runner: by[failures%len(by)].GetNode()}, true
 		}
 	}
+}
+
+// mayRun reports whether an agent may get the order to fence a host. A frozen agent may still run its order, so
+// no other one gets it for a long time. So the agent must first answer a table in which that fence is due.
+func (t *table) mayRun(runner, lost *host) bool {
+	stored := slice.Find(t.stored.GetHosts(), (*v1.UserHost).GetTicket, lost.GetTicket())
+	wasDue := stored.GetWasLost() && stored.GetNotFenced() == nil && t.stored.GetFence() == nil
+	_, tested := runner.report.GetAnswers()[lost.GetTicket()]
+	return tested && wasDue && runner.report.GetVersion() == t.stored.GetVersion()
 }
 
 // fencers returns the hosts whose agents may run a fence.

@@ -383,3 +383,17 @@ func TestGroupsStayOnlyWherePeersReachThem(t *testing.T) {
 	s.settle()
 	s.wantShares(t, 64, 64, 64, 64)
 }
+
+func TestAFrozenAgentGetsNoOrderForAFence(t *testing.T) {
+	s := newSite(byName)
+	s.Nodes[0].State = v1.NodeState_NODE_STATE_SUSPECT
+	s.settle()
+	frozen := proto.CloneOf(s.report(1))
+	s.Nodes[0].State = v1.NodeState_NODE_STATE_DOWN
+	for s.step() {
+		s.Nodes[1].Daemons[0].Users = proto.CloneOf(frozen)
+	}
+	if runner := s.Tables[0].GetFence().GetRunner(); runner != s.Nodes[2].GetId() {
+		t.Errorf("the runner is %q", runner)
+	}
+}

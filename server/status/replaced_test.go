@@ -54,9 +54,13 @@ func TestAReplacedNodeIsNotFencedByItsName(t *testing.T) {
 		s := newSite(t, "dovecot", dovecotHosts)
 		s.shareUsers()
 		s.lose("mail-2")
-		s.reportAgain("mail-1", func(r *storev1.ReportNode) {
-			r.Daemons[0].Users.CanFence, r.Daemons[0].Users.Answers = true, map[string]bool{"mail-2": false}
-		})
+		for range 2 { // the agent must answer the table in which the fence is due
+			version := s.nextUserTable().GetVersion()
+			s.reportAgain("mail-1", func(r *storev1.ReportNode) {
+				users := r.Daemons[0].Users
+				users.CanFence, users.Answers, users.Version = true, map[string]bool{"mail-2": false}, version
+			})
+		}
 		if order := s.nextUserTable().GetFence(); order == nil || order.GetCancelled() {
 			t.Fatalf("before the replacement, the fence is %v", order)
 		}
