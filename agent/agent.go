@@ -30,6 +30,7 @@ import (
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
 	"roster/agent/health/monitor"
+	"roster/agent/health/witness"
 	"roster/agent/host/jsonfile"
 	"roster/agent/host/tick"
 	"roster/agent/link"
@@ -73,6 +74,7 @@ type Agent struct {
 	link            *link.Link
 	held            *link.HeldSet
 	monitor         *monitor.Monitor
+	witness         *witness.Witness
 	secrets         *secrets.Keeper
 	daemons         map[string]*worker.State // by name
 	meters          measure.Meters
@@ -109,6 +111,7 @@ func New(cfg Config) (*Agent, error) {
 	}
 	a.modes, a.claims = modes, config.Claims(cfg, modes)
 	a.monitor, a.secrets = monitor.New(a.claims.GetServices()), config.Secrets(cfg)
+	a.witness = witness.New(testPort(cfg), a.monitor.PutPortTests)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
 	}
@@ -174,6 +177,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	for _, w := range a.workers {
 		w.Start(ctx, &wait)
 	}
+	wait.Go(func() { a.witness.Run(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
 	wait.Go(func() { a.boundLogs(ctx) })
 	// At a shutdown, the reports go on until the watchers have left.

@@ -6,6 +6,7 @@ import (
 
 	"roster/agent/config"
 	"roster/agent/daemon"
+	"roster/agent/health/witness"
 	"roster/agent/host/procfs"
 	"roster/agent/link"
 	"roster/agent/mailserver"
@@ -42,6 +43,14 @@ func bootID(c Config) string {
 		return c.Host.BootID
 	}
 	return procfs.BootID()
+}
+
+// testPort returns the function that tests a port of another node.
+func testPort(c Config) witness.Test {
+	if c.Host != nil {
+		return c.Host.TestPort
+	}
+	return witness.Probe()
 }
 
 // listen opens a port on the host.

@@ -10,6 +10,7 @@ import (
 
 	"roster/agent/balancer"
 	"roster/agent/daemon"
+	"roster/agent/health/witness"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -52,7 +53,7 @@ func (g gated) Refuse(_ context.Context, want daemon.Set, lasts time.Duration) (
 func newCheckedHost(t *testing.T, services ...string) *checkedHost {
 	h := &checkedHost{fixture: newFixture(t, services...), results: make(map[string]error), closed: make(map[string]time.Time)}
 	h.member = h.net.member(t, "127.0.0.1:1")
-	h.cfg.Host = &SimulatedHost{Checks: make(map[string]func(context.Context) error)}
+	h.cfg.Host = &SimulatedHost{Checks: make(map[string]func(context.Context) error), TestPort: witness.Probe()}
 	for _, name := range services {
 		h.cfg.Drivers[name] = gated{h.cfg.Drivers[name].(fakeDaemon), h}
 		h.addCheck(name)

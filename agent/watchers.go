@@ -69,6 +69,7 @@ func (a *Agent) welcome(welcome *v1.Welcome) {
 // hear passes on a member's acknowledgement. The monitor gets it first.
 func (a *Agent) hear(ack *v1.HeartbeatAck) {
 	a.monitor.Hear(ack)
+	a.witness.Hear(ack)
 	for _, list := range a.watchers {
 		list.Hear(ack)
 	}

@@ -156,10 +156,13 @@ func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result
 
 // mayWait reports whether the agent may be waiting before it tries a service or its check again. The
 // health is unknown during the wait after a refused login. With rebalance_sessions, the leader may
-// be waiting for a change.
+// be waiting for a change. An unsteady service waits for a time without failures.
 func (d *draft) mayWait(n *v1.Node, service string) bool {
 	unknownHealth := slices.ContainsFunc(node.Report(n, service).GetNotices(), func(notice *v1.Notice) bool {
 		return notice.GetUnknown() == v1.Observed_OBSERVED_HEALTH
 	})
+	if node.Report(n, service).GetUnsteady() {
+		return true
+	}
 	return !node.CountsForFloor(n, service) || unknownHealth && d.since(schema.Fifth) || d.rebalancesSessions(service)
 }

@@ -140,11 +140,26 @@ func (d *draft) changesZone() bool {
 		if d.since(schema.Third) && !sameVerdicts(before, after) {
 			return true
 		}
-		if d.since(schema.Sixth) && !(sameOpener(before, after) && sameBadCertificates(before, after)) {
+		if d.since(schema.Sixth) && !(sameOpener(before, after) && sameBadCertificates(before, after) && d.sameFindings(before, after)) {
 			return true
 		}
 	}
 	return false
+}
+
+// sameFindings compares what the agent of a node has found about repeated failures and about silent nodes. While
+// there are results for silent nodes, it also matters which nodes are heard.
+func (d *draft) sameFindings(a, b *v1.Node) bool {
+	if a.GetState() != b.GetState() && slices.ContainsFunc(d.base.Nodes(), hasPortTests) {
+		return false
+	}
+	return slices.EqualFunc(a.GetReports(), b.GetReports(), func(x, y *v1.ServiceReport) bool {
+		return x.GetUnsteady() == y.GetUnsteady() && x.GetTooFewNodes() == y.GetTooFewNodes() && x.SamePortTests(y)
+	})
+}
+
+func hasPortTests(n *v1.Node) bool {
+	return slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return len(r.GetPortTests()) > 0 })
 }
 
 func sameForZone(a, b *v1.Node) bool {

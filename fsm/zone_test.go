@@ -138,6 +138,30 @@ func TestTheRiseToSchema4ChangesTheSerial(t *testing.T) {
 	}
 }
 
+func TestWhatAnAgentFindsChangesTheSerial(t *testing.T) {
+	b := published(t)
+	reported := func(change func(*v1.ServiceReport)) func() {
+		return func() {
+			report := b.reports("node-1", serving, "imap")
+			change(report.Reports[0])
+			b.mustDo(report)
+		}
+	}
+	for i, step := range []func(){
+		reported(func(r *v1.ServiceReport) { r.Unsteady = true }),
+		reported(func(*v1.ServiceReport) {}),
+		reported(func(r *v1.ServiceReport) { r.TooFewNodes = 1 }),
+		reported(func(*v1.ServiceReport) {}),
+		reported(func(r *v1.ServiceReport) { r.PortTests = []*v1.PortTest{{Node: "node-2"}} }),
+		func() { b.mustDo(b.state("node-1", v1.NodeState_NODE_STATE_SUSPECT)) },
+	} {
+		before := b.m.State().ZoneVersion()
+		if step(); !later(b.m.State().ZoneVersion(), before) {
+			t.Errorf("step %d has not changed the version", i)
+		}
+	}
+}
+
 func TestLabelsAndSessionsChangeNoSerial(t *testing.T) {
 	b := published(t)
 	before := b.m.State().ZoneVersion()

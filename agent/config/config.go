@@ -89,6 +89,8 @@ type SimulatedHost struct {
 	ShutsDown func() bool
 	// Listen opens the port for load balancers.
 	Listen func(address string) (net.Listener, error)
+	// TestPort tests the port of another node.
+	TestPort func(context.Context, *v1.Endpoint) error
 	// Checks replaces the checks that drivers provide, by daemon name. See check.Config.Func.
 	// With an entry "NAME/idle", the check counts as a command. That entry runs while the daemon is stopped.
 	Checks map[string]func(context.Context) error

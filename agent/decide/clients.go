@@ -18,7 +18,7 @@ const (
 	NotServed Admission = iota
 	// Gone means that it has not finished its start, or that its failure is certain.
 	Gone
-	// Refused means that it is sick or has no valid certificate, and that enough other nodes are ready.
+	// Refused means that it is sick, is unsteady or has no valid certificate, and that enough other nodes are ready.
 	Refused
 	// Leaves means that it drains.
 	Leaves
@@ -54,6 +54,8 @@ type Standing struct {
 	// FaultBegan is when the first failed probe or check of its present fault began. It is zero unless this
 	// process of the agent has seen the service ready before that.
 	FaultBegan time.Time
+	// Fails is true while its probe or its check fails, or its check hangs.
+	Fails bool
 }
 
 // Answer is the decision about the new clients of a service.
@@ -71,6 +73,8 @@ func Clients(g Goal, s Standing, now time.Time) Answer {
 	a := Answer{Admission: admit(g.Known, asked, s, sickFor > 0)}
 	switch {
 	case asked.Wanted == v1.Wanted_WANTED_UNSPECIFIED || asked.Blocked.Forbids(v1.Wanted_WANTED_SERVING) || s.Claim.GetNeverStop():
+	case a.Admission == Refused && s.onlyUnsteady() && !s.Report.GetRefusesClients():
+		// DNS may still send it clients, and those work. So its gate closes with its next failure.
 	case a.Admission == Refused:
 		a.Gate = sickFor
 	case a.Admission == Gone, a.Admission == Leaves && now.Sub(s.Closed) < handover: // drain_delay opens no gate
@@ -110,6 +114,11 @@ func admit(known bool, asked Request, s Standing, confirmed bool) Admission {
 // Impaired reports whether the service has a fault for which better peers get its clients.
 func (s Standing) Impaired() bool {
 	return health.OfReport(s.Report).MayLoseClients || s.refusedForCheck()
+}
+
+// onlyUnsteady reports whether the service works now, but keeps failing.
+func (s Standing) onlyUnsteady() bool {
+	return !s.Fails && health.OfReport(s.Report).Outlook == health.Unsteady
 }
 
 // Ready reports whether the service answers, and nothing is known against it.

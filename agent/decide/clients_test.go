@@ -36,7 +36,12 @@ func TestWhoTakesNewClients(t *testing.T) {
 		neverStop = refusedAgo(sick, fresh)
 		recovered = refusedAgo(ready, lapsed)
 		justNow   = now.Add(-time.Second)
+
+		unsteady    = &v1.ServiceReport{State: serving, Unsteady: true}
+		staysClosed = &v1.ServiceReport{State: serving, Unsteady: true, RefusesClients: true}
+		hangs       = refusedAgo(unsteady, fresh)
 	)
+	hangs.Fails = true
 	neverStop.Claim = &v1.ServiceClaim{NeverStop: true}
 	for name, c := range map[string]struct {
 		asked Request
@@ -45,6 +50,10 @@ func TestWhoTakesNewClients(t *testing.T) {
 	}{
 		"ready":                         {serve, Standing{Report: ready}, Answer{Takes, 0}},
 		"ready again":                   {serve, refusedAgo(ready, fresh), Answer{Takes, 0}},
+		"unsteady, and works":           {serve, refusedAgo(unsteady, fresh), Answer{Refused, 0}},
+		"unsteady, and hangs":           {serve, hangs, Answer{Refused, remains}},
+		"unsteady, and closed":          {serve, refusedAgo(staysClosed, fresh), Answer{Refused, remains}},
+		"unsteady without a member":     {serve, refusedAgo(staysClosed, lapsed), Answer{Takes, 0}},
 		"nothing is known":              {serve, Standing{}, Answer{NotServed, 0}},
 		"not assigned":                  {Request{}, Standing{Report: ready}, Answer{NotServed, 0}},
 		"starting":                      {serve, Standing{Report: starts}, Answer{Gone, ConfirmedFor}},

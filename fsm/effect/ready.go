@@ -74,7 +74,7 @@ func MarkStarting(reports []*v1.ServiceReport, chosen func(service string) bool,
 		out[i] = &v1.ServiceReport{
 			Service: r.GetService(), State: v1.ServiceState_SERVICE_STATE_STARTING,
 			ChangeTime: timestamppb.New(now), Sessions: r.Sessions, QueuedMessages: r.QueuedMessages, Pid: r.GetPid(), Certificate: r.GetCertificate(),
-			Signals: r.GetSignals(), StartDuration: r.GetStartDuration(),
+			Signals: r.GetSignals(), StartDuration: r.GetStartDuration(), Unsteady: r.GetUnsteady(),
 		}
 	}
 	if out == nil {

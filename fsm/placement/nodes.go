@@ -35,7 +35,7 @@ type serviceFacts struct {
 	daemon   uint8    // the number of its daemon if the daemon restarts for each change; else 0
 	worse    uint8    // by how many grades its outlook is worse than good
 	expired  bool     // the service is assigned, and has been lost for replace_after
-	// See markOutages.
+	// See markEarlyLosses.
 	inOutage, lostEarly bool
 }
 
@@ -79,7 +79,7 @@ func (c *cluster) readNodes(records []*v1.Node) ([]nodeFacts, error) {
 		c.readHealth(&nodes[i], senders)
 	}
 	c.keepSlotsInSharedFaults(nodes)
-	c.markOutages(nodes)
+	c.markEarlyLosses(nodes)
 	return nodes, nil
 }
 

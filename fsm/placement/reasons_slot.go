@@ -2,6 +2,7 @@ package placement
 
 import (
 	"roster/fsm/eligible"
+	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -84,6 +85,9 @@ func (c *cluster) lossReason(i int, services []int, args ...string) *v1.Reason {
 		return reasons.New(reasons.NodeSuspect, "node", n.GetId())
 	}
 	for _, s := range services {
+		if name := c.services[s].GetName(); health.IsUnsteady(n.Node, name) && !n.host.Fails[s] {
+			return health.KeepsFailing(n.Node, name)
+		}
 		if n.hasLost(s) {
 			return reasons.New(reasons.ServiceNotReady, append(args, "service", c.services[s].GetName(), "node", n.GetId())...)
 		}

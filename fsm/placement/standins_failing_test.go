@@ -164,7 +164,7 @@ func TestClientsWithoutANodeDoNotWaitLongForOneStart(t *testing.T) {
 	w := withoutItsOnlyNode(t, "mail")
 	w.step()
 	w.report(w.node("node-2"), "webdav", v1.ServiceState_SERVICE_STATE_STARTING)
-	w.pass(29 * time.Second)
+	w.pass(9 * time.Second)
 	w.expectStandIns("the start may be about to end", "node-2: webdav for files")
 	w.pass(time.Second)
 	w.expectStandIns("it is slow", "node-2: webdav for files; node-3: webdav for files")

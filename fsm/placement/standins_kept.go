@@ -115,6 +115,9 @@ func (l *losses) incomplete(k int) *v1.Reason {
 		}
 		for _, s := range l.pools[k].services {
 			name := l.services[s].GetName()
+			if health.IsUnsteady(n.Node, name) {
+				return health.KeepsFailing(n.Node, name)
+			}
 			if !n.host.Ready[s] {
 				return health.NotWorking(n.Node, name)
 			}

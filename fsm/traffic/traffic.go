@@ -5,10 +5,12 @@ package traffic
 
 import (
 	"slices"
+	"sync"
 
 	"roster/fsm/freeze"
 	"roster/internal/health"
 	"roster/internal/node"
+	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -42,32 +44,33 @@ type Rule struct {
 	further map[nodeOfStore]bool
 	// divided is the result of dividedServices.
 	divided map[string]bool
+	// witnesses calls chooseWitnesses once.
+	witnesses func() witnesses
 	// ignoresKeptDeliveries makes a copy of the rule group the MTAs as before schema 6.
 	ignoresKeptDeliveries bool
 }
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	return &Rule{Cluster: c, Peers: health.Count(c.Nodes), shares: sharesOf(c), further: furtherDovecots(c), divided: dividedServices(c.Nodes)}
+	return &Rule{
+		Cluster: c, Peers: health.Count(c.Nodes), shares: sharesOf(c), further: furtherDovecots(c), divided: dividedServices(c.Nodes),
+		witnesses: sync.OnceValue(func() witnesses { return chooseWitnesses(c.Nodes) }),
+	}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
-	if r.isLeftOut(n, service) {
+	if r.isLeftOut(n, service) || r.refuses(n, service) {
 		return false
 	}
-	if r.Peers.Refuses(n, service) && !r.keepsClients(n, service) {
-		return false
-	}
-	switch node.Verdict(n, service) {
+	switch r.Verdict(n, service) {
 	case v1.Verdict_VERDICT_READY:
 		return true
 	case v1.Verdict_VERDICT_SICK:
 		return !r.yieldsToSilent(n, service)
 	case v1.Verdict_VERDICT_SILENT:
-		inDoubt := r.doubtsSilence(n) || r.nothingBetter(n, service)
-		return inDoubt && !node.Closed(n, service)
+		return !node.Closed(n, service) && r.triesSilent(n, service)
 	case v1.Verdict_VERDICT_GONE:
 		// Until its first report, nothing is known that was not known while it was silent.
 		return health.JustReturned(n, service) && !r.Peers.AnyReady(n, service)
@@ -75,29 +78,60 @@ func (r *Rule) GetsClients(n *v1.Node, service string) bool {
 	return false
 }
 
-// nothingBetter reports whether the clients of a silent node have no better node.
-func (r *Rule) nothingBetter(n *v1.Node, service string) bool {
-	if !r.Peers.AnyListens(n, service) {
-		return true
+// Verdict is like node.Verdict. But a service is silent before down_after, if other nodes cannot reach it either.
+func (r *Rule) Verdict(n *v1.Node, service string) v1.Verdict {
+	verdict := node.Verdict(n, service)
+	listened := verdict == v1.Verdict_VERDICT_READY || verdict == v1.Verdict_VERDICT_SICK
+	if listened && r.Peers.Reach(n, service) == health.Unreached {
+		return v1.Verdict_VERDICT_SILENT
 	}
-	return !r.Peers.AnyReady(n, service) && health.SilentPeer(n, service)
+	return verdict
 }
 
-// yieldsToSilent reports whether a sick service leaves its clients to a silent peer, which may still work.
-// Its gate stays open, for a balancer whose own check finds that peer dead.
+// refuses reports whether a service leaves its new clients to better peers.
+func (r *Rule) refuses(n *v1.Node, service string) bool {
+	isLastResort := health.IsUnsteady(n, service) && r.IsSpared(n, service)
+	return (isLastResort || r.Peers.Refuses(n, service)) && !r.keepsClients(n, service)
+}
+
+// yieldsToSilent reports whether a sick service leaves its clients to a silent peer whose port answers. Its gate
+// stays open, for a balancer that uses only the nodes whose agents answer.
 func (r *Rule) yieldsToSilent(n *v1.Node, service string) bool {
-	if r.Peers.AnyReady(n, service) || r.keepsClients(n, service) {
-		return false
-	}
-	return r.Peers.SickBeforeSilence(n, service, r.Topology.GetPolicy().GetDownAfter().AsDuration())
+	onlySilentServe := r.Peers.AnyServes(n, service) && !r.Peers.AnyReady(n, service)
+	return onlySilentServe && !r.keepsClients(n, service)
 }
 
 // mayGetClients is like GetsClients, for a path that has its own check.
 func (r *Rule) mayGetClients(n *v1.Node, service string) bool {
-	if node.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.yieldsToSilent(n, service) {
+	if r.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.yieldsToSilent(n, service) {
 		return true
 	}
 	return r.GetsClients(n, service)
+}
+
+// IsSpared reports whether the steady peers of a service on a node have room for all clients, and meet its floor.
+func (r *Rule) IsSpared(n *v1.Node, service string) bool {
+	floor := slice.Find(r.Topology.GetServices(), (*v1.Service).GetName, service).GetFloor()
+	return r.Peers.SteadyHaveRoom(n, service) && r.Peers.Steady(service) >= int(floor)
+}
+
+// IsNeeded reports whether a sick or unsteady service keeps its full share of the clients, because its peers lack room.
+func (r *Rule) IsNeeded(n *v1.Node, service string) bool {
+	is := health.Of(n, service)
+	lacksRoom := is.Outlook == health.Unsteady || is.Sick && r.Peers.LacksRoom(n, service)
+	return lacksRoom && r.GetsClients(n, service)
+}
+
+// triesSilent reports whether a service on a silent node gets clients. Roster guesses only if no node has
+// tested its port.
+func (r *Rule) triesSilent(n *v1.Node, service string) bool {
+	switch {
+	case r.Peers.StillServes(n, service), !r.Peers.AnyListens(n, service):
+		return true
+	case r.Peers.Reach(n, service) == health.Unreached:
+		return false
+	}
+	return r.doubtsSilence(n) || !r.Peers.AnyServes(n, service) && health.SilentPeer(n, service)
 }
 
 // keepsClients reports whether a freeze without restarts leaves the clients of a service where they are.

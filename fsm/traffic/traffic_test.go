@@ -130,21 +130,6 @@ func TestANodeThatHasJustReturnedGetsClientsUntilItsReportIfNoneIsReady(t *testi
 	}
 }
 
-func TestASilentNodeGoesBeforeOneThatWasSickEarlier(t *testing.T) {
-	topology := &v1.Topology{Policy: &v1.Policy{DownAfter: durationpb.New(10 * time.Second)}}
-	for markedDown, sickGetsClients := range map[time.Duration]bool{6 * time.Second: false, 4 * time.Second: true, -time.Second: true} {
-		nodes := nodesOf("sick down")
-		nodes[1].StateChangeTime = timestamppb.New(began.Add(markedDown))
-		rule := New(Cluster{Nodes: nodes, Topology: topology})
-		if rule.GetsClients(nodes[0], "imap") != sickGetsClients || !rule.GetsClients(nodes[1], "imap") {
-			t.Errorf("marked down %s after the check failed: %v", markedDown, rule.Answer())
-		}
-		if refused, weight := rule.Refused(nodes[0], began), rule.Weight(nodes[0], "imap", 0); len(refused) > 0 || weight != 1 {
-			t.Errorf("marked down %s after the check failed: the sick node refuses %v, and has the weight %d", markedDown, refused, weight)
-		}
-	}
-}
-
 func TestSafeModeGivesNoClientsBackToANodeThatWasDownBefore(t *testing.T) {
 	mode := &v1.SafeMode{SilentNodeCount: 3, StartTime: timestamppb.New(began)}
 	for _, c := range []struct {

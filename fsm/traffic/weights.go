@@ -77,7 +77,7 @@ func (s *shares) lowered(weight uint64) uint64 {
 // Weight returns the share of new clients of a service on a node, in percent of that of the largest
 // node with the same service and store. load is the percent to which the node's sessions lower it,
 // or 0. While some nodes leave the service, load does not count: clients should not move twice.
-// A sick service that stays open beside a ready or silent one has the lowest weight.
+// A sick service that stays open beside one that serves has the lowest weight, unless it is needed.
 func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 	return r.weight(n, service, load, true)
 }
@@ -85,11 +85,10 @@ func (r *Rule) Weight(n *v1.Node, service string, load uint32) uint32 {
 func (r *Rule) weight(n *v1.Node, service string, load uint32, followsPlans bool) uint32 {
 	s := r.shares[health.GroupOf(n, service)]
 	fails := node.Verdict(n, service) == v1.Verdict_VERDICT_SICK
-	besideBetter := r.Peers.AnyReady(n, service) || r.Peers.AnySilent(n, service)
 	switch {
 	case s == nil:
 		return 100
-	case fails && besideBetter && r.mayGetClients(n, service):
+	case fails && r.Peers.AnyServes(n, service) && r.mayGetClients(n, service) && !r.IsNeeded(n, service):
 		return 1
 	case traits.Of(service).Sticky: // each change of a weight would move clients between working nodes
 		return uint32(s.full(n))

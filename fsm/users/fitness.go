@@ -77,6 +77,13 @@ func (t *table) givesUp(h *host, to []*host, leaves bool) bool {
 	return slices.ContainsFunc(overdue, func(service string) bool { return !t.clients().GetsClients(h.node, service) })
 }
 
+// isLastResort reports whether a host keeps failing, and its peers have room for its users.
+func (t *table) isLastResort(h *host) bool {
+	return slices.ContainsFunc(h.assignments(), func(a *v1.Assignment) bool {
+		return health.IsUnsteady(h.node, a.GetService()) && t.clients().IsSpared(h.node, a.GetService())
+	})
+}
+
 // clients returns the rule for clients. It counts all nodes, so it is made only when a host fails, and only once.
 func (t *table) clients() *traffic.Rule {
 	if t.rule == nil {

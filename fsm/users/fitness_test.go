@@ -98,3 +98,17 @@ func TestAStandInGetsNoShareWhileAnOwnerRestarts(t *testing.T) {
 	s.settle()
 	s.wantShares(t, 0, 86, 85, 85)
 }
+
+func TestAnUnsteadyHostKeepsItsUsersOnlyWhileItsPeersLackRoom(t *testing.T) {
+	s := newSite(byName)
+	s.Nodes[0].Reports[0].Unsteady, s.Nodes[1].Reports[0].TooFewNodes = true, 3
+	s.settle()
+	s.wantShares(t, 64, 64, 64, 64)
+	s.Nodes[1].Reports[0].TooFewNodes = 0
+	s.settle()
+	s.wantShares(t, 0, 86, 85, 85)
+	s.Nodes[0].Reports[0].Unsteady = false
+	s.Now = s.Now.Add(returnEvery)
+	s.settle()
+	s.wantShares(t, 64, 64, 64, 64)
+}

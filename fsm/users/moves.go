@@ -115,7 +115,7 @@ func (t *table) plan() (m moves) {
 			groups = groups.And(h.owned)
 		}
 		placed = placed.Or(groups)
-		leaves := !t.inPool(h, pools)
+		leaves := !t.inPool(h, pools) || t.isLastResort(h)
 		switch why := t.holds(h); {
 		case slices.Contains(to, h):
 			m.to, has = append(m.to, h), append(has, groups.Or(h.incoming))

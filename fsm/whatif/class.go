@@ -148,6 +148,9 @@ func (r *rules) identity(b *strings.Builder, n *v1.Node) {
 		if start := health.ExpectedStart(n, claim.GetName()); start != health.QuickStart {
 			fmt.Fprint(b, "\x03", claim.GetName(), start)
 		}
+		if health.IsUnsteady(n, claim.GetName()) || health.ReportsNoRoom(n, claim.GetName()) {
+			fmt.Fprint(b, "\x07", claim.GetName(), health.IsUnsteady(n, claim.GetName()), node.Report(n, claim.GetName()).GetTooFewNodes())
+		}
 		if health.LacksStorage(n, claim.GetName()) {
 			fmt.Fprint(b, "\x05", claim.GetName())
 		}

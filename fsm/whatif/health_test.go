@@ -95,6 +95,7 @@ func TestEveryDeciderFollowsTheGradeOfEverySignal(t *testing.T) {
 		{health.Works, health.False, "edited like A", reported(&v1.Signal{Name: health.Works, Value: health.False, Config: "a", Edited: true}), sick},
 		{health.Works, health.False, "edited alone", reported(&v1.Signal{Name: health.Works, Value: health.False, Config: "b", Edited: true}), unknown},
 		{health.Works, health.NoResult, "a part fails that A does not try", reported(&v1.Signal{Name: health.PartSignal("queue"), Value: health.False, Passed: true}), unknown},
+		{health.Steady, health.False, "", withReport(&v1.ServiceReport{Unsteady: true}), answers{health.Unsteady, no, no, no, no, no, no}},
 		{health.Space, health.False, "", reported(&v1.Signal{Name: health.Space, Value: health.False}), avoided},
 		{health.IdleCheck, health.True, "", reported(&v1.Signal{Name: health.IdleCheck, Value: health.True, Passed: true}), good},
 		{health.IdleCheck, health.NoResult, "", reported(&v1.Signal{Name: health.IdleCheck, Value: health.NoResult, Passed: true}), unknown},

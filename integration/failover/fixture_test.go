@@ -26,6 +26,8 @@ type fixture struct {
 	*site.Site
 	t        *testing.T
 	dovecots map[string]*daemons.Instance
+	// downAfter is that of the next topology.
+	downAfter time.Duration
 }
 
 // newFixture starts the nodes mail-1, mail-2 and so on, one for each store. It returns nil in the test's own
@@ -37,7 +39,7 @@ func newFixture(t *testing.T, stores ...string) *fixture {
 	if s == nil {
 		return nil
 	}
-	f := &fixture{Site: s, t: t, dovecots: map[string]*daemons.Instance{}}
+	f := &fixture{Site: s, t: t, dovecots: map[string]*daemons.Instance{}, downAfter: site.DownAfter}
 	password := s.File("password", daemons.Password)
 	f.must(os.Chmod(password, 0o600))
 	var nodes []cluster.Node
@@ -68,7 +70,7 @@ policy: {down_after: %s, return_after: %s, drain_delay: 4s}
 dns: {zone: cluster.test, ttl: 2s}
 pools: [%s]
 `
-	f.Apply("t", f.File("t.yaml", fmt.Sprintf(text, site.DownAfter, site.ReturnAfter, pools)))
+	f.Apply("t", f.File("t.yaml", fmt.Sprintf(text, f.downAfter, site.ReturnAfter, pools)))
 }
 
 // loseStore makes the mailboxes unreadable for the Dovecots of some nodes.
@@ -113,16 +115,21 @@ func (f *fixture) named(label string) (ids []string) {
 	return ids
 }
 
-// clientsWork waits until a name leads to exactly one node, and a user can read mail there. It prints how
+// clientsWork waits until a name leads to exactly these nodes, and a user can read mail on each. It prints how
 // long that took.
-func (f *fixture) clientsWork(label, id string) {
+func (f *fixture) clientsWork(label string, ids ...string) {
 	f.t.Helper()
 	began := time.Now()
-	cluster.Until(f.t, site.Bound, label+" leads to "+id, func() error {
-		if got := f.named(label); !slices.Equal(got, []string{id}) {
+	cluster.Until(f.t, site.Bound, fmt.Sprint(label, " leads to ", ids), func() error {
+		if got := f.named(label); !slices.Equal(got, ids) {
 			return fmt.Errorf("it leads to %v", got)
 		}
-		return testmail.Visit(f.Hosts[id].Address+":143", "ann")
+		for _, id := range ids {
+			if err := testmail.Visit(f.Hosts[id].Address+":143", "ann"); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
-	f.t.Logf("after %s, all clients of %s work on %s", time.Since(began).Round(100*time.Millisecond), label, id)
+	f.t.Logf("after %s, all clients of %s work on %v", time.Since(began).Round(100*time.Millisecond), label, ids)
 }

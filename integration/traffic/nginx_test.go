@@ -3,6 +3,7 @@ package traffic
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,11 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/haproxy"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/require"
 	"roster/integration/rig/testmail"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // httpsCert returns a file with some certificate and its key.
@@ -105,4 +109,68 @@ func TestNginxFollowsAChangeOfTheModelAndKeepsItsFileWithoutMembers(t *testing.T
 		t.Errorf("without members, the command ended, or the file became:\n%s%v", now, err)
 	}
 	work.none(t, "without members")
+}
+
+func TestNginxIsNotReloadedAgainForANodeThatKeepsFailing(t *testing.T) {
+	require.Long(t)
+	require.Nginx(t)
+	t.Parallel() // it waits most of the time
+	s := newFixture(t)
+	if s == nil {
+		return
+	}
+	often := func(imap, _ *filev1.DaemonConfig) { imap.Check.Interval = durationpb.New(time.Second) }
+	flapping := s.add("a", often)
+	s.add("a", often)
+	s.apply("all", "{name: all, services: [imap], all: true}")
+	args, reloads := s.followWithNginx(), s.File("reloads", "")
+	args[len(args)-1] = "echo >>" + reloads + "; " + args[len(args)-1]
+	s.Background("render", append(args, "--bind", netns.Hub, haproxy.NoHeader)...)
+	cluster.Until(t, bound, "nginx serves", func() error { return useIMAP(t.Context()) })
+	countReloads := func() int {
+		lines, err := os.ReadFile(reloads)
+		must(t, err)
+		return len(lines)
+	}
+	becomes := func(verdict string) {
+		cluster.Until(t, bound, "mail-1 is "+verdict, func() error {
+			var list struct {
+				Endpoints []struct{ Node, Verdict string }
+			}
+			must(t, json.Unmarshal([]byte(s.CLI("endpoint", "list", "-o", "json").OK(t).Stdout), &list))
+			if first := list.Endpoints[0]; first.Node != "mail-1" || first.Verdict != verdict {
+				return fmt.Errorf("the endpoints are %v", list.Endpoints)
+			}
+			return nil
+		})
+	}
+	flap := func() {
+		fix := flapping.loseStore(t)
+		becomes("sick")
+		time.Sleep(2 * time.Second)
+		fix()
+		becomes("ready")
+		time.Sleep(2 * time.Second)
+	}
+
+	for range 3 {
+		flap()
+	}
+	before, work := countReloads(), repeat(t, time.Second/4, useIMAP)
+	for range 3 {
+		flap()
+	}
+	work.none(t, "after its third failure")
+	t.Logf("the start and the first three failures caused %d reloads", before)
+	if further := countReloads() - before; further > 0 {
+		t.Errorf("the next three failures caused %d reloads", further)
+	}
+
+	s.CLI("node", "retry", "mail-1").OK(t)
+	s.Until(bound, "it is steady after a retry", func(status *cluster.Status) error {
+		if status.State != "ok" || countReloads() == before {
+			return fmt.Errorf("the state is %s, after %d reloads", status.State, countReloads())
+		}
+		return nil
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"roster/agent/health/probe"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
+	"roster/proto/hostport"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -344,6 +345,23 @@ func (d *mailDaemon) checked() {
 	} else {
 		d.passed = true
 	}
+}
+
+// testPort answers the agent of a host that tests the port of another one.
+func (h *host) testPort(ctx context.Context, e *v1.Endpoint) error {
+	d := h.w.daemonAt(hostport.Join(e.GetHost(), e.GetPort()))
+	isCut := d == nil || h.w.net.IsCut(d.h.ID, h.ID)
+	h.enter()
+	isSilent, accepts := isCut || d.stalls(), !isCut && d.accepts()
+	h.w.mu.Unlock()
+	switch {
+	case isSilent:
+		<-ctx.Done()
+		return probe.ErrTimeout
+	case !accepts:
+		return errRefused
+	}
+	return nil
 }
 
 // knock answers a member that tests the port.

@@ -207,7 +207,7 @@ func (h *host) config(life context.Context) agent.Config {
 		Logger:   slog.New(slog.DiscardHandler), Drivers: map[string]daemon.Driver{}, ProbeInterval: checkInterval,
 		Probe: func(ctx context.Context, e *v1.Endpoint) error { return h.daemon(e.GetService()).probe(ctx) },
 		Dial:  h.wire.Dial, Figures: h.figures,
-		Host: &agent.SimulatedHost{BootID: fmt.Sprint("boot-", h.boots), Listen: h.wire.Listen, Checks: map[string]func(context.Context) error{}},
+		Host: &agent.SimulatedHost{BootID: fmt.Sprint("boot-", h.boots), Listen: h.wire.Listen, TestPort: h.testPort, Checks: map[string]func(context.Context) error{}},
 	}
 	cfg.Host.ShutsDown = func() (is bool) {
 		w.locked(func() { is = h.has(shutsDown) })

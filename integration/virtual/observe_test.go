@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"roster/fsm"
 	"roster/integration/virtual/internal/story"
 	"roster/integration/virtual/judge"
 	"roster/internal/health"
@@ -33,12 +34,12 @@ func (w *world) observe() {
 	state := w.state()
 	look := &judge.Observation{
 		Hosts: map[string]judge.Host{}, Faults: w.faults > 0, Epoch: state.Cluster().GetEpoch(),
-		OldSchema: w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 3,
-		Leader:    w.learnt.leader != nil, SafeMode: state.SafeMode() != nil, Canary: state.RolloutOrder().GetCanary() != nil,
+		LastSchema: state.Cluster().GetSchema() < fsm.Schema,
+		OldSchema:  w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 3,
+		Leader:     w.learnt.leader != nil, SafeMode: state.SafeMode() != nil, Canary: state.RolloutOrder().GetCanary() != nil,
 		Pools: w.pools(), Maintenance: maintenanceOf(state.Maintenance()), Verified: w.stopVerifier != nil,
 	}
 	look.NoIncidents = w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 4
-	look.OneEffect = w.story.Cluster.Schema != 0 && state.Cluster().GetSchema() < 6
 	w.observeMembers(look)
 	if look.Leader {
 		look.Leads = w.learnt.leader.name

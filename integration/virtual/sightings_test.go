@@ -142,6 +142,9 @@ func sightsOfStatus(status *v1.Status) sights {
 	}
 	s.add("status", state)
 	s.addReasons(status.GetSentences()...)
+	for _, f := range status.GetFindings() {
+		s.addReasons(f.GetActions()...)
+	}
 	for _, effect := range effectsIn(status) {
 		s.add("effect", effect.GetCode())
 	}

@@ -38,8 +38,8 @@ type family struct {
 }
 
 var (
-	shortSchedules = family{test: "Random", draw: story.Draw, fixed: 50, avoidable: 414, coversAll: true}
-	longSchedules  = family{test: "LongSchedules", draw: story.DrawLong, fixed: 30, avoidable: 386}
+	shortSchedules = family{test: "Random", draw: story.Draw, fixed: 50, avoidable: 375, coversAll: true}
+	longSchedules  = family{test: "LongSchedules", draw: story.DrawLong, fixed: 30, avoidable: 229}
 )
 
 func skipIfShort(t *testing.T) {

@@ -2,7 +2,6 @@ package health
 
 import (
 	"slices"
-	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -35,10 +34,16 @@ func CountsAgainstHalf(n *v1.Node, service string) bool {
 // AnyReady reports whether a peer of a service on a node is ready.
 func (p Peers) AnyReady(n *v1.Node, service string) bool { return p.of(n, service).ready > 0 }
 
-// AnyListens reports whether a peer of a service on a node is ready or sick.
+// AnyServes is like AnyReady, but a silent peer counts while its port answers.
+func (p Peers) AnyServes(n *v1.Node, service string) bool {
+	t := p.of(n, service)
+	return t.ready+t.answering > 0
+}
+
+// AnyListens reports whether a peer of a service on a node serves or is sick.
 func (p Peers) AnyListens(n *v1.Node, service string) bool {
 	t := p.of(n, service)
-	return t.ready+t.sick > 0
+	return t.ready+t.answering+t.sick > 0
 }
 
 // SilentPeer reports whether a node is a peer that is down, and was ready at its last report.
@@ -57,16 +62,6 @@ func JustReturned(n *v1.Node, service string) bool {
 	return returned != nil && r.GetDetail() == "" && r.GetChangeTime().AsTime().Equal(returned.AsTime())
 }
 
-// AnySilent reports whether a service on a node has such a peer.
-func (p Peers) AnySilent(n *v1.Node, service string) bool { return p.of(n, service).silent > 0 }
-
-// SickBeforeSilence reports whether a service has failed since before a peer went silent. A later failure may
-// be the load that this peer has left. A check needs some seconds to fail, so half of downAfter is allowed for that.
-func (p Peers) SickBeforeSilence(n *v1.Node, service string, downAfter time.Duration) bool {
-	t, since := p.of(n, service), FailsSince(node.Assignment(n, service))
-	return t.silent > 0 && since != nil && since.AsTime().Before(t.lastDown.Add(-downAfter/2))
-}
-
 // Refuses reports whether an impaired service must leave its new clients to its peers.
 func (p Peers) Refuses(n *v1.Node, service string) bool {
 	s, t := subjectOf(n, service), p.of(n, service)
@@ -78,7 +73,7 @@ func (p Peers) Refuses(n *v1.Node, service string) bool {
 	case !node.WasReady(n, service):
 		return t.ready > 0 // it has no clients that could overload the others
 	}
-	return p.halfReady(t)
+	return p.halfReady(t) && !t.lacksRoom()
 }
 
 // hasBetterCertificates reports whether a ready peer has valid certificates, and fewer bad ones beside them

@@ -13,7 +13,7 @@ import (
 func Describe(n *v1.Node, service string) *v1.ServiceHealth {
 	s := subjectOf(n, service)
 	h := s.health()
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	out := &v1.ServiceHealth{Service: service, Grade: h.Grade.Proto(), Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
 	for i := range signals {
 		kind := &signals[i]
 		r, reported := kind.readFrom(s), Reported(s.report, kind.name)
@@ -44,6 +44,6 @@ func Why(n *v1.Node, service string) *v1.Reason {
 		return nil
 	}
 	why := reasons.New(reasons.ServiceHasGrade, "service", service, "node", n.GetId(),
-		"grade", enum.Word(Of(n, service).Grade), "signal", worst.GetName(), "result", enum.Word(worst.GetValue()))
+		"grade", Of(n, service).Grade.String(), "signal", worst.GetName(), "result", enum.Word(worst.GetValue()))
 	return reasons.With(why, diagnosis.QuoteDetail(worst))
 }

@@ -28,17 +28,6 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Grade says how well a service works. A greater grade is worse, so max returns the worse one.
-type Grade = v1.Grade
-
-// The grades, best first.
-const (
-	Good     = v1.Grade_GRADE_GOOD
-	Unknown  = v1.Grade_GRADE_UNKNOWN
-	Impaired = v1.Grade_GRADE_IMPAIRED
-	Gone     = v1.Grade_GRADE_GONE
-)
-
 // The values of a signal.
 const (
 	NotApplicable = v1.SignalValue_SIGNAL_VALUE_UNSPECIFIED
@@ -122,7 +111,7 @@ func (s subject) health() Health {
 // Forecast returns the report that a plan expects after a start or a drain. last may be nil.
 func Forecast(last *v1.ServiceReport, service string, state v1.ServiceState, since *timestamppb.Timestamp) *v1.ServiceReport {
 	r := &v1.ServiceReport{Service: service, State: state, ChangeTime: since, Certificate: last.GetCertificate(), Signals: last.GetSignals()}
-	r.StartDuration = last.GetStartDuration()
+	r.StartDuration, r.Unsteady = last.GetStartDuration(), last.GetUnsteady()
 	if notice := healthNotice(last); notice != nil {
 		r.Notices = []*v1.Notice{notice}
 	}

@@ -13,7 +13,6 @@ import (
 
 	"roster/internal/node"
 	"roster/internal/slice"
-	"roster/proto/enum"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -122,7 +121,7 @@ func TestTheManualHasEverySignalWithItsGrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range signals {
-		if row := "(?m)^\\| `" + s.name + "` \\|[^|]+\\| `" + enum.Word(s.ifFalse) + "`"; !regexp.MustCompile(row).Match(page) {
+		if row := "(?m)^\\| `" + s.name + "` \\|[^|]+\\| `" + s.ifFalse.String() + "`"; !regexp.MustCompile(row).Match(page) {
 			t.Errorf("no row matches %s", row)
 		}
 	}

@@ -17,8 +17,7 @@ const (
 // Lost reports whether a service on a node must be replaced. All services are lost on a
 // node that is down or drained. On other nodes, only a service that should serve can be
 // lost. It is lost if it has failed for down_after, did not start within node.StartLimit,
-// or stopped being ready down_after ago. It is lost at once if it has ended together with its agent, or
-// if its check flaps.
+// or stopped being ready down_after ago. It is lost at once if it has ended together with its agent.
 func Lost(n *v1.Node, service string, policy *v1.Policy, now time.Time) bool {
 	if n.GetState() == v1.NodeState_NODE_STATE_DOWN || node.HasDrain(n) {
 		return true
@@ -46,9 +45,6 @@ func failureAndLimit(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.T
 	if !failed || !AnswersSick(r) {
 		return since, limit, failed
 	}
-	if Flaps(r) {
-		return since, 0, true // each of its failures may be shorter than down_after
-	}
 	began := since
 	if answered := r.GetChangeTime().AsTime(); a.GetUnreadyTime() == nil && answered.After(since) && !answered.After(now) {
 		began = answered // the time of its start does not count
@@ -57,13 +53,13 @@ func failureAndLimit(n *v1.Node, a *v1.Assignment, policy *v1.Policy, now time.T
 }
 
 // MayHaveFailed reports whether a service had clients on a live node, and they probably fail now: it is sick, it
-// does not answer, or the node's heartbeats are missing. A restart does not count, since a spare is no quicker.
+// does not answer, or the node's heartbeats are missing. A restart that Roster has ordered does not count.
 func MayHaveFailed(n *v1.Node, service string) bool {
 	a, r := node.Assignment(n, service), node.Report(n, service)
 	if !node.Live(n) || a.GetWanted() != v1.Wanted_WANTED_SERVING || !node.WasReady(n, service) || node.Claim(n, service).GetTask() {
 		return false
 	}
-	return n.GetMissedHeartbeats() || node.Fails(r)
+	return n.GetMissedHeartbeats() || !node.Serves(r) && !restarts(n, a) && !JustReturned(n, service)
 }
 
 // StableAfterReturn reports whether a node that came back from being down is stable enough to get

@@ -53,15 +53,10 @@ func TestAServiceIsLost(t *testing.T) {
 			n.Reports[0].CheckFailed, n.Reports[0].CheckFailedLong, n.Reports[0].RefusesClients = true, long, true
 		}
 	}
-	flaps := func(n *v1.Node) {
-		checkFailed(time.Second, false)(n)
-		n.Reports[0].Notices = []*v1.Notice{{Code: WarnFlaps}}
-	}
 	for name, row := range map[string]struct {
 		change     func(n *v1.Node)
 		lost, gone bool
 	}{
-		"its check flaps":                   {flaps, true, false},
 		"nothing is asked of it":            {func(*v1.Node) {}, false, false},
 		"it serves":                         {asked(time.Hour, serving, time.Hour), false, false},
 		"it just began":                     {asked(59*time.Second, none, 0), false, false},

@@ -13,6 +13,8 @@ import (
 // Peers counts the health of all groups in one state of a cluster. It never changes.
 type Peers struct {
 	groups map[Group]*tally
+	// reach has the services of silent nodes whose ports were tested.
+	reach map[serviceOn]Reach
 }
 
 // tally counts the peers of one group.
@@ -22,9 +24,13 @@ type tally struct {
 	// lostSick counts those of the sick ones that were ready. A start that never worked is not
 	// among them, and neither is a restart that Roster has ordered.
 	lostSick int
-	// silent counts the nodes for which SilentPeer holds. The last of them was marked down at lastDown.
-	silent   int
-	lastDown time.Time
+	// slots counts the peers that are no stand-ins, whatever their health.
+	slots int
+	// steady counts the ready nodes that are not unsteady. tooFew is the largest number of them with which a
+	// peer has failed.
+	steady, tooFew int
+	// answering counts the nodes for which Peers.StillServes holds.
+	answering int
 	// valid and expired count the ready nodes whose certificates clients accept and refuse.
 	valid, expired int
 	// validBeside counts the valid ones again, by their number of certificates that were never valid.
@@ -64,11 +70,11 @@ func (b byGrade) best() Grade {
 
 // Count returns the peers among some nodes.
 func Count(nodes []*v1.Node) Peers {
-	p := Peers{groups: map[Group]*tally{}}
+	p := Peers{groups: map[Group]*tally{}, reach: reachOf(nodes)}
 	for _, n := range nodes {
 		for _, a := range n.GetAssignments() {
 			if isPeer(n, a) {
-				p.at(GroupOf(n, a.GetService())).add(n, a, 1)
+				p.add(n, a)
 			}
 			if r := node.Report(n, a.GetService()); r.GetCheckFailed() && node.Live(n) {
 				t := p.at(GroupOf(n, a.GetService()))
@@ -77,6 +83,21 @@ func Count(nodes []*v1.Node) Peers {
 		}
 	}
 	return p
+}
+
+// add counts a peer. What other nodes find at the ports of a silent one outranks its last report.
+func (p Peers) add(n *v1.Node, a *v1.Assignment) {
+	t := p.at(GroupOf(n, a.GetService()))
+	if !a.GetStandIn() {
+		t.slots++
+	}
+	switch {
+	case p.Reach(n, a.GetService()) == Unreached:
+	case p.StillServes(n, a.GetService()):
+		t.answering++
+	default:
+		t.add(n, a, 1)
+	}
 }
 
 // CountOnce returns a function that calls Count when it is first needed. It is for one goroutine.
@@ -103,13 +124,12 @@ func (p Peers) of(n *v1.Node, service string) tally {
 // add counts a peer. With by = -1, it takes the counts back.
 func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 	s := subject{n, a.GetService(), node.Report(n, a.GetService()), true}
+	if ReportsNoRoom(n, a.GetService()) {
+		t.tooFew = max(t.tooFew, int(s.report.GetTooFewNodes()))
+	}
 	if node.Live(n) && node.Serves(s.report) {
 		t.addReady(s, by)
 		return
-	}
-	if SilentPeer(n, a.GetService()) {
-		t.silent += by
-		t.lastDown = later(t.lastDown, n.GetStateChangeTime())
 	}
 	if node.Live(n) && s.listens() {
 		t.sick += by
@@ -125,6 +145,9 @@ func (t *tally) add(n *v1.Node, a *v1.Assignment, by int) {
 func (t *tally) addReady(s subject, by int) {
 	t.ready += by
 	t.grades[s.dependable()] += by
+	if !s.report.GetUnsteady() {
+		t.steady += by
+	}
 	if slices.ContainsFunc(s.report.GetSignals(), lostItsResult) {
 		t.unclear += by
 	}

@@ -87,6 +87,16 @@ func readWorks(s subject) reading {
 	return r
 }
 
+func readSteady(s subject) reading {
+	if !s.report.GetUnsteady() {
+		return reading{}
+	}
+	return failure(diagnosis.Text{
+		Cause: "it has failed or hung three times or more in a short time",
+		Fix:   "find the cause in `roster event list` and in the daemon's log; after a repair, run `roster node retry`",
+	})
+}
+
 // readIdleCheck lets a failure count only on a node where the check has passed, with or without its daemon.
 // A check may need what a start leaves behind, so its pass on another stopped daemon proves nothing here.
 func readIdleCheck(s subject) reading {

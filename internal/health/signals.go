@@ -19,6 +19,8 @@ const (
 	Answers = "answers"
 	// Works: the check of its daemon passes.
 	Works = node.Works
+	// Steady: it has not failed or hung again and again.
+	Steady = "steady"
 	// IdleCheck: that check passes while the daemon is stopped. Many checks cannot do that.
 	IdleCheck = "idle-check"
 	// Space: the store of its mailboxes has space for new mail.
@@ -38,6 +40,7 @@ var signals = []signal{
 	{name: Listens, ifFalse: Gone, read: readListens},
 	{name: Answers, ifFalse: Impaired, effect: replaces, read: readAnswers},
 	{name: Works, ifFalse: Impaired, ifNeverPassed: Unknown, effect: replaces, read: readWorks},
+	{name: Steady, ifFalse: Unsteady, effect: takesClients, read: readSteady},
 	{name: IdleCheck, ifFalse: Impaired, ifNeverPassed: Good, read: readIdleCheck},
 	{name: Space, ifFalse: Impaired},
 	{name: Certificate, ifFalse: Impaired, effect: takesClients, read: readCertificate},
@@ -85,7 +88,7 @@ type reading struct {
 // counts reports whether the reading is a failure that counts against the node.
 func (r reading) counts() bool { return r.value == False && !r.neverPassed }
 
-func (k *signal) isCheck() bool { return k.ifNeverPassed != v1.Grade_GRADE_UNSPECIFIED }
+func (k *signal) isCheck() bool { return k.ifNeverPassed != noGrade }
 
 // isCheck reports whether an entry of a report is a check, or a part of one.
 func isCheck(s *v1.Signal) bool {

@@ -7,7 +7,7 @@ import (
 )
 
 // Word returns the state as people read it, such as "sick".
-func (h Health) Word() string { return reasons.ServiceWord(h.Grade, h.Cause) }
+func (h Health) Word() string { return reasons.ServiceWord(h.Grade.Proto(), h.Cause) }
 
 // NotWorking returns the reason for a service that clients cannot use. It says whether the service fails its check
 // or is still starting, where the report shows that.

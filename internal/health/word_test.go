@@ -25,7 +25,7 @@ func TestEachFaultHasOneWord(t *testing.T) {
 		{health.Gone, []*v1.Signal{fails(health.Listens), fails(health.Answers)}, "does not listen"},
 		{health.Gone, []*v1.Signal{fails(health.Heard), fails(health.Listens)}, "down"},
 	} {
-		if got := health.WordOf(&v1.ServiceHealth{Grade: c.grade, Signals: c.signals}); got != c.want {
+		if got := health.WordOf(&v1.ServiceHealth{Grade: c.grade.Proto(), Signals: c.signals}); got != c.want {
 			t.Errorf("%v with %v is %q, want %q", c.grade, c.signals, got, c.want)
 		}
 	}

@@ -24,7 +24,7 @@ func (p Peers) Accepted(n *v1.Node, service string) Grade {
 // Worse reports whether a service is worse than the entry of its node in a maintenance accepts.
 func Worse(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 	if len(e.GetAcceptedGrades()) > 0 {
-		return Of(n, service).Outlook > max(e.GetAcceptedGrades()[service], Good)
+		return Of(n, service).Outlook > max(GradeOf(e.GetAcceptedGrades()[service]), Good)
 	}
 	// The maintenance began before schema 4, which recorded only the checks without a clear result.
 	unclear := healthNotice(subjectOf(n, service).report) != nil
@@ -55,7 +55,7 @@ func AwaitsStart(n *v1.Node, service string) bool {
 func MustPassAgain(n *v1.Node, service string, e *v1.MaintenanceNode) bool {
 	if AwaitsStart(n, service) {
 		// If the grade was unknown at the start, the failure is older, or the check has passed nowhere.
-		return len(e.GetAcceptedGrades()) > 0 && e.GetAcceptedGrades()[service] != Unknown
+		return len(e.GetAcceptedGrades()) > 0 && GradeOf(e.GetAcceptedGrades()[service]) != Unknown
 	}
 	s := subjectOf(n, service)
 	for i := range signals {

@@ -20,12 +20,12 @@ func Runs(r *v1.ServiceReport) bool { return r.GetState() == v1.ServiceState_SER
 type Flags struct {
 	state                                     v1.ServiceState
 	checkFailed, failedLong, gone, portClosed bool
-	refusesClients                            bool
+	refusesClients, unsteady, lacksRoom       bool
 }
 
 // FlagsOf returns the flags of a report.
 func FlagsOf(r *v1.ServiceReport) Flags {
-	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed(), r.GetRefusesClients()}
+	return Flags{r.GetState(), r.GetCheckFailed(), r.GetCheckFailedLong(), r.GetGone(), r.GetPortClosed(), r.GetRefusesClients(), r.GetUnsteady(), r.GetTooFewNodes() > 0}
 }
 
 // EndedWithAgent reports whether a member has found the port of a service closed after its agent had gone.
@@ -37,8 +37,12 @@ func ReadySince(r *v1.ServiceReport) time.Time {
 	return later(r.GetChangeTime().AsTime(), worstOfWorks(r).since)
 }
 
-// slowStart is how long clients without a node wait for one start. Most daemons need a few seconds.
-const slowStart = 30 * time.Second
+// Clients without a node wait for one start until it is late by lateStart, and at most for slowStart. Most daemons
+// need a few seconds.
+const (
+	lateStart = 10 * time.Second
+	slowStart = 30 * time.Second
+)
 
 // StartIsInDoubt reports whether a service has not been ready since it was assigned, and has failed or taken long.
 // It may still become ready, but clients that have no node must not rely on it alone.
@@ -46,7 +50,8 @@ func StartIsInDoubt(n *v1.Node, service string, now time.Time) bool {
 	a := node.Assignment(n, service)
 	neverReady := a.GetWanted() == v1.Wanted_WANTED_SERVING && !node.WasReady(n, service)
 	hasFailed := node.Report(n, service).GetState() == v1.ServiceState_SERVICE_STATE_FAILING
-	return neverReady && (hasFailed || now.Sub(a.GetChangeTime().AsTime()) >= slowStart)
+	usual := node.Report(n, service).GetStartDuration().AsDuration()
+	return neverReady && (hasFailed || now.Sub(a.GetChangeTime().AsTime()) >= min(usual+lateStart, slowStart))
 }
 
 // AnswersSick reports whether a service answers, and only its check fails.

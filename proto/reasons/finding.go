@@ -20,6 +20,8 @@ const (
 	MembersSilent  = "MEMBERS_SILENT"
 	NodesStandIn   = "NODES_STAND_IN"
 	HostsFenced    = "HOSTS_FENCED"
+	PortsAnswer    = "PORTS_ANSWER"
+	PortsUnreached = "PORTS_UNREACHED"
 	RepairHeld     = "REPAIR_HELD"
 	FixRun         = "FIX_RUN"
 	FixSharedStore = "FIX_SHARED_STORE"
@@ -49,6 +51,8 @@ var findingTexts = map[string]string{
 	MembersSilent:  `member{{if several .members}}s{{end}} {{list .members}} {{if several .members}}do{{else}}does{{end}} not answer{{with .addresses}} at {{list .}}{{end}}`,
 	NodesStandIn:   `{{if .none}}no further node can stand{{else if .starting}}{{nodes . "starts" "start"}} to stand{{else}}{{nodes . "stands" "stand"}}{{end}} in`,
 	FixSharedStore: `repair the store that these nodes share`,
+	PortsAnswer:    `{{list .nodes}} still answer{{if not (several .nodes)}}s{{end}} other nodes, and keep{{if not (several .nodes)}}s{{end}} getting clients`,
+	PortsUnreached: `other nodes cannot reach {{list .nodes}} either, so DNS leaves {{if several .nodes}}them{{else}}it{{end}} out`,
 	HostsFenced:    `{{nodes . "was" "were"}} powered off (fenced); fix: power {{list .nodes}} on again; that is safe at any time`,
 	RepairHeld:     `the repair waits`,
 	FixRun:         "{{with .details}}{{join . \"; \"}}; to check, {{end}}run `{{.command}}`{{with .on}} on {{list .}}{{end}}{{if .host}}, or repair the host{{if several .on}}s{{end}}{{end}}",

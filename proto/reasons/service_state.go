@@ -7,11 +7,12 @@ import (
 
 // The states of a service on a node, as people read them. The web page has the same words in health.js.
 const (
-	WordReady   = "ready"
-	WordSick    = "sick"
-	WordStopped = "does not listen"
-	WordDown    = "down"
-	WordUnknown = "health unknown"
+	WordReady    = "ready"
+	WordSick     = "sick"
+	WordUnsteady = "unsteady"
+	WordStopped  = "does not listen"
+	WordDown     = "down"
+	WordUnknown  = "health unknown"
 )
 
 // ServiceWord returns the state of a service on a node, for people. signal is the one that gives the grade.
@@ -24,6 +25,8 @@ func serviceWord(grade, signal string) string {
 		return WordReady
 	case grade == "unknown":
 		return WordUnknown
+	case grade == "unsteady":
+		return WordUnsteady
 	case signal == "heard":
 		return WordDown
 	case grade == "gone":
@@ -47,6 +50,7 @@ var tests = map[string]test{
 	"listens":     {"port", "it accepts no connections", "it is unknown whether it listens"},
 	"answers":     {"probe", "its probe fails", "its probe has no result"},
 	"works":       {"check", "its check fails", "its check has no result"},
+	"steady":      {"history", "it keeps failing", "it is unknown whether it keeps failing"},
 	"idle-check":  {"check", "its check fails while its daemon is stopped", "its check has no result while its daemon is stopped"},
 	"space":       {"disk space", "its store has no space for new mail", "the free space of its store is unknown"},
 	"certificate": {"certificate", "clients refuse its certificate", "its certificate is unknown"},
@@ -84,7 +88,7 @@ func stateOn(services, nodes, grade, signal string) string {
 		return "the health of " + list(services) + where + " is unknown"
 	case WordStopped:
 		return subject(services, "does", "do") + " not listen" + where
-	case WordReady, WordSick, WordDown:
+	case WordReady, WordUnsteady, WordSick, WordDown:
 		return subject(services, "is", "are") + " " + word + where
 	}
 	return subject(services, "is", "are") + " ready" + where + ", with a warning"

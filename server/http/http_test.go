@@ -269,8 +269,8 @@ func metricsOf(t *testing.T) string {
 	for _, n := range p.status.GetNodes() {
 		n.Services = []string{"imap"}
 	}
-	p.status.Nodes[0].Health = []*v1.ServiceHealth{{Service: "imap", Grade: health.Gone, Signals: []*v1.Signal{{Name: health.Heard}}}}
-	impaired := &v1.ServiceHealth{Service: "imap", Grade: health.Impaired, Signals: []*v1.Signal{{Name: health.IdleCheck}}}
+	p.status.Nodes[0].Health = []*v1.ServiceHealth{{Service: "imap", Grade: health.Gone.Proto(), Signals: []*v1.Signal{{Name: health.Heard}}}}
+	impaired := &v1.ServiceHealth{Service: "imap", Grade: health.Impaired.Proto(), Signals: []*v1.Signal{{Name: health.IdleCheck}}}
 	p.status.Spares = []*v1.Spare{{Node: "spare", Services: []*v1.ServiceHealth{impaired}}}
 	code, body := p.call(t, "GET", "/metrics", "", "")
 	if code != 200 {

@@ -199,13 +199,14 @@ func TestTheDoubtfulNodesGiveTheSameChangesAsAllNodes(t *testing.T) {
 }
 
 func TestAPlacementNoticesEachFieldOfAReportUnlessItIsListed(t *testing.T) {
-	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "diagnosis", "pid", "queued_messages", "queue_kept", "retry_time", "refuses_clients", "daemon_stopped"}
+	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "diagnosis", "pid", "queued_messages", "queue_kept", "retry_time", "refuses_clients", "daemon_stopped", "port_tests"}
 	read := map[string]*v1.ServiceReport{
 		"service": {Service: "imap"}, "state": {State: v1.ServiceState_SERVICE_STATE_FAILING}, "change_time": {ChangeTime: timestamppb.Now()},
 		"check_failed_long": {CheckFailedLong: true},
 		"check_failed":      {CheckFailed: true}, "port_closed": {PortClosed: true}, "gone": {Gone: true}, "certificate": {Certificate: v1.Validity_VALIDITY_EXPIRED},
 	}
 	read["signals"] = &v1.ServiceReport{Signals: []*v1.Signal{{Name: health.IdleCheck, Value: health.False, Passed: true}}}
+	read["unsteady"], read["too_few_nodes"] = &v1.ServiceReport{Unsteady: true}, &v1.ServiceReport{TooFewNodes: 1}
 	read["start_duration"] = &v1.ServiceReport{StartDuration: durationpb.New(time.Minute)}
 	read["notices"] = &v1.ServiceReport{Notices: []*v1.Notice{{Unknown: v1.Observed_OBSERVED_HEALTH}}}
 	with := func(r *v1.ServiceReport) *v1.Node {

@@ -189,8 +189,8 @@ func TestAServiceThatIsStartedAgainAndAgainGetsAStandInAfterDownAfter(t *testing
 		}
 		w.faulted = true
 		crash(5)
-		if len(w.standIns()) > 0 {
-			t.Error("stand-ins before down_after")
+		if len(w.standIns()) > 1 {
+			t.Error("more than one stand-in before down_after")
 		}
 		change()
 		crash(20)

@@ -24,7 +24,7 @@ func StartOfMaintenance(state *fsm.State, plan *v1.PlanMaintenanceResponse, reas
 		for i, service := range possibleServices(n, state.Effective()) {
 			// Good is the default. But each node needs one entry, since a stored maintenance may have none.
 			if grade := peers.Accepted(n, service); grade != health.Good || i == 0 {
-				grades.AcceptedGrades = append(grades.AcceptedGrades, &v1.ServiceGrade{Node: id, Service: service, Grade: grade})
+				grades.AcceptedGrades = append(grades.AcceptedGrades, &v1.ServiceGrade{Node: id, Service: service, Grade: grade.Proto()})
 			}
 		}
 	}

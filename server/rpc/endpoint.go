@@ -43,7 +43,8 @@ func (m *Member) backends() *backends.Source { return cmp.Or(m.Backends, new(bac
 func (e *Endpoints) markClients(state *fsm.State, endpoints []*v1.Endpoint) {
 	rule := e.backends().Rule(state)
 	for _, at := range endpoints {
-		at.GetsClients = new(rule.GetsClients(state.Node(at.GetNode()), at.GetService()))
+		n := state.Node(at.GetNode())
+		at.Verdict, at.GetsClients = rule.Verdict(n, at.GetService()), new(rule.GetsClients(n, at.GetService()))
 	}
 }
 
@@ -141,7 +142,7 @@ func (d *doubtfulNodes) changed(state *fsm.State) (nodes []*v1.Node) {
 	for _, n := range state.Nodes() {
 		differs := false
 		for _, a := range n.GetAssignments() {
-			if health.Of(n, a.GetService()).MayLoseClients || node.Verdict(n, a.GetService()) == v1.Verdict_VERDICT_SILENT {
+			if health.Of(n, a.GetService()).MayLoseClients || health.IsSilent(n) {
 				key := [2]string{n.GetId(), a.GetService()}
 				d.told[key] = d.rule.GetsClients(n, a.GetService())
 				was, known := told[key]

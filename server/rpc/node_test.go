@@ -213,7 +213,7 @@ func TestANodeComesWithTheHealthOfAllItsServices(t *testing.T) {
 	answer, err := l.nodes().GetNode(t.Context(), &v1.GetNodeRequest{Id: "n-1"})
 	l.must(err)
 	all := answer.GetHealth()
-	if len(all) != 2 || all[0].GetGrade() != health.Good || len(all[0].GetSignals()) != 3 || !all[1].GetIdle() {
+	if len(all) != 2 || all[0].GetGrade() != health.Good.Proto() || len(all[0].GetSignals()) != 3 || !all[1].GetIdle() {
 		t.Error(all)
 	}
 }

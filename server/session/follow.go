@@ -46,6 +46,12 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 	}
 	everyone := before.Cluster().GetEpoch() != after.Cluster().GetEpoch() || !slices.Equal(before.Freezes(), after.Freezes())
 	changed, removed := after.ChangedNodes(before.Index())
+	var witnesses []string
+	for _, n := range changed {
+		if health.IsSilent(n) && !health.IsSilent(before.Node(n.GetId())) {
+			witnesses = append(witnesses, h.cfg.Backends.Recent(after).Witnesses(n.GetId())...)
+		}
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	add := func(node string) {
@@ -59,6 +65,11 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 	}
 	for _, n := range removed {
 		add(n.GetId())
+	}
+	for _, id := range witnesses {
+		if l := h.sessions[id]; l != nil {
+			all = append(all, l)
+		}
 	}
 	for _, t := range after.UserTables() {
 		if t != before.UserTable(t.GetStore()) {

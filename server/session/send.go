@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/pause"
@@ -30,6 +31,9 @@ type sender struct {
 	returned time.Time
 	// refuses is true if that acknowledgement has a refusal.
 	refuses bool
+	// watched has the ports that the agent was last told to test.
+	watched   []*v1.WatchedPort
+	sentWatch bool
 	// stuck ends the session if a message is not read in time. It is nil before the first one.
 	stuck *time.Timer
 }
@@ -88,10 +92,24 @@ func (c *agentSession) send(ctx context.Context) error {
 		return c.write(c.ack(all, node, beat.GetSequence()))
 	}
 	// Clients fail or a start waits until the agent knows, so do not wait for its next heartbeat.
-	if c.acked != nil && (len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) || answersChanged(all, node, c.acked)) {
+	if c.acked == nil {
+		return nil
+	}
+	if len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) || answersChanged(all, node, c.acked) || c.watchChanged(all) {
 		return c.write(c.ack(all, node, c.acked.GetSequence()))
 	}
 	return nil
+}
+
+// watchChanged reports whether the agent lacks the newest list of the ports that it must test.
+func (c *agentSession) watchChanged(all *common) bool {
+	if all.state.Cluster().GetSchema() < schema.Sixth {
+		return false
+	}
+	isSame := func(a, b *v1.WatchedPort) bool {
+		return a.GetNode() == b.GetNode() && a.GetSilent() == b.GetSilent() && a.GetEndpoint() == b.GetEndpoint()
+	}
+	return !c.sentWatch || !slices.EqualFunc(c.watched, c.hub.cfg.Backends.Recent(all.state).WatchedPorts(c.node), isSame)
 }
 
 // reportAfterReturn writes the last heartbeat again when a node is no longer down. That change marks its
@@ -136,7 +154,8 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, n), Weights: map[string]uint32{}, NormalWeights: map[string]uint32{},
+		Refused: c.hub.refusedServices(all.state, n),
+		Weights: map[string]uint32{}, NormalWeights: map[string]uint32{}, Covering: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
 		QueueMove: node.RunningQueueMove(n), QueueTarget: queueTarget(all.state, n), QueueSources: c.hub.queueSources(all.state, n),
 	}
@@ -152,9 +171,19 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.FailingDomains = all.domains().For(n)
 	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)
+	if c.watchChanged(all) {
+		c.watched, c.sentWatch = rule.WatchedPorts(c.node), true
+		c.acked.Watch = &v1.PortWatch{Ports: c.watched}
+	}
 	for _, a := range n.GetAssignments() {
 		if a.GetWanted() == v1.Wanted_WANTED_SERVING && !rule.Peers.AnyReady(n, a.GetService()) {
 			c.acked.Outages = append(c.acked.Outages, a.GetService())
+		}
+		if steady, covers := rule.Peers.Covers(n, a.GetService()); covers {
+			c.acked.Covering[a.GetService()] = steady
+		}
+		if rule.IsNeeded(n, a.GetService()) {
+			c.acked.Needed = append(c.acked.Needed, a.GetService())
 		}
 		if weight := rule.Weight(n, a.GetService(), c.hub.scaledNow().percents[nodeService{c.node, a.GetService()}]); weight < 100 {
 			c.acked.Weights[a.GetService()] = weight

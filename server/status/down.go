@@ -12,6 +12,7 @@ import (
 	"roster/fsm/location"
 	"roster/fsm/placement"
 	"roster/internal/explain"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -43,9 +44,10 @@ func (t *sources) lossOfHosts() *loss {
 		l.Shown = reasons.New(reasons.SafeModeSilent, "silent", reasons.Number(len(ids)), "registered", reasons.Number(len(t.f.nodes)), "nodes", reasons.List(ids))
 		l.Cause = cmp.Or(down, l.Shown)
 	}
+	l.Actions = t.portTests(ids)
 	if off := slice.Filter(ids, t.isFenced); len(off) > 0 {
 		fenced, powerOn := reasons.CutFix(reasons.New(reasons.HostsFenced, "nodes", reasons.List(off)))
-		l.Actions = present(fenced)
+		l.Actions = append(l.Actions, fenced)
 		if len(off) == len(ids) {
 			l.Fix.Step = reasons.With(run(watchStatus), powerOn)
 		}
@@ -63,6 +65,25 @@ func (t *sources) lossOfHosts() *loss {
 func (t *sources) isBack(id string) bool {
 	n := t.in.State.Node(id)
 	return n.GetState() == v1.NodeState_NODE_STATE_UP && n.GetReturnTime().AsTime().After(t.s.GetSafeMode().GetStartTime().AsTime())
+}
+
+// portTests says which silent nodes keep or lose their clients because of what other nodes find at their ports.
+func (t *sources) portTests(ids []string) (all []*v1.Reason) {
+	having := func(reach health.Reach, getsClients bool) []string {
+		return slice.Filter(ids, func(id string) bool {
+			n := t.in.State.Node(id)
+			return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+				return t.f.traffic.Peers.Reach(n, a.GetService()) == reach && t.f.traffic.GetsClients(n, a.GetService()) == getsClients
+			})
+		})
+	}
+	if nodes := having(health.Reached, true); len(nodes) > 0 {
+		all = append(all, reasons.New(reasons.PortsAnswer, "nodes", reasons.List(nodes)))
+	}
+	if nodes := having(health.Unreached, false); len(nodes) > 0 {
+		all = append(all, reasons.New(reasons.PortsUnreached, "nodes", reasons.List(nodes)))
+	}
+	return all
 }
 
 // replacements says which nodes that are down get a replacement, and for which there is none.

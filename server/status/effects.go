@@ -93,8 +93,10 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 	row, up := t.s.GetServices()[service], n.GetState() == v1.NodeState_NODE_STATE_UP
 	group := health.GroupOf(n, service)
 	hasClients := t.f.traffic.GetsClients(n, service)
+	// A port that answers does not show whether the store works.
+	mayStillWork := t.s.GetSafeMode().GetSilentNodeCount() > 0 || t.f.traffic.Peers.StillServes(n, service)
 	switch {
-	case !up && t.s.GetSafeMode().GetSilentNodeCount() > 0 && hasClients:
+	case !up && mayStillWork && hasClients:
 		return reasons.EffectUnknown
 	case health.HasMailboxes(n, service):
 		return reasons.MailboxesAway

@@ -36,7 +36,7 @@ func HealthNotGood(n *v1.Node) (all []*v1.ServiceHealth) {
 // about thousands of nodes small.
 func briefHealth(n *v1.Node, service string) *v1.ServiceHealth {
 	h := health.Of(n, service)
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade, Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	out := &v1.ServiceHealth{Service: service, Grade: h.Grade.Proto(), Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
 	if h.Grade != health.Good {
 		out.Signals = []*v1.Signal{health.Worst(n, service)}
 	}

@@ -8,6 +8,7 @@ import (
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/problems"
 )
@@ -20,14 +21,25 @@ var ownSources = []string{health.Certificate, health.Sender, health.Guard}
 func (t *sources) impairedServices() (all []*problem) {
 	for n, a := range health.Assigned(t.f.nodes) {
 		h := health.Of(n, a.GetService())
-		if h.Grade >= health.Impaired && node.CountsForFloor(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
+		if h.Grade >= health.Unsteady && node.CountsForFloor(n, a.GetService()) && !slices.Contains(ownSources, h.Cause) {
 			p := fault(health.Why(n, a.GetService()))
 			p.Effects = t.onlyOfClients(p.Effects)
+			if h.Grade == health.Unsteady {
+				p.Effects = present(t.effectOfUnsteady(n, a.GetService()))
+			}
 			p.Alike = h.Cause + " " + explain.Fault(n, diagnosis.Quoted(p.Cause))
 			all = append(all, p)
 		}
 	}
 	return problems.Limited(all)
+}
+
+// effectOfUnsteady says what users notice between the failures of a service. Each failure has its own effect.
+func (t *sources) effectOfUnsteady(n *v1.Node, service string) *v1.Reason {
+	if t.f.traffic.GetsClients(n, service) {
+		return reasons.New(reasons.EffectNone)
+	}
+	return reasons.New(reasons.EffectServed, "services", service)
 }
 
 // hasSickService reports whether an assigned service of a live node is sick.

@@ -120,8 +120,8 @@ type State struct {
 	Began time.Time
 	// Ended is when that check ended. It is zero while it still waits.
 	Ended time.Time
-	// Flaps counts how often the check failed again soon after a failure had ended.
-	Flaps int
+	// Hangs means that the next check has begun, and already takes much longer than it can.
+	Hangs bool
 	// SlowerThan is not zero if the status is Works, but several recent checks took longer than this.
 	SlowerThan time.Duration
 }
@@ -152,6 +152,8 @@ type Check struct {
 	unclear int      // checks in a row without a result
 	refusal refusal
 	slow    slowChecks
+	// fastest is the shortest time in which the check has passed, or 0.
+	fastest time.Duration
 }
 
 // New returns a check for a daemon with these services.
@@ -237,7 +239,9 @@ func (c *Check) Once(ctx context.Context) error {
 func (c *Check) next(ctx context.Context) time.Duration {
 	began := time.Now()
 	c.waitsSince.CompareAndSwap(nil, &began)
+	stopWatching := c.watchForHang()
 	err := c.attempt(ctx)
+	stopWatching()
 	if ctx.Err() != nil {
 		return 0
 	}
@@ -317,13 +321,13 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 		state = State{Status: Fails, Err: fmt.Errorf("%w; now: %w", c.history.err(), err)}
 	}
 	if status == Works {
-		c.passed = true
+		took := max(now.Sub(began), time.Nanosecond)
+		c.passed, c.fastest = true, min(took, cmp.Or(c.fastest, took))
 	}
-	c.history = c.history.after(state.Status, state.Err, now)
+	c.history = c.history.after(state.Status, state.Err)
 	if err := c.save(); err != nil {
 		state.Err = errors.Join(state.Err, err)
 	}
-	state.Flaps = c.history.Flaps
 	state.SlowerThan = c.slowerThan(state.Status, now)
 	c.mu.Lock()
 	defer c.mu.Unlock()

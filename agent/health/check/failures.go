@@ -2,42 +2,26 @@ package check
 
 import (
 	"strings"
-	"time"
 
 	"roster/internal/diagnosis"
 )
 
-// flapMemory is the time without a failure after which earlier failures no longer count.
-const flapMemory = 15 * time.Minute
-
-// failures is the history of a check's failures. It is stored as JSON.
+// failures has the present failure of a check. It is stored as JSON.
 type failures struct {
 	// Config is the fingerprint of the check that failed.
 	Config string
 	// Cause is the first error of the current failure. It is empty if the check does not fail.
 	Cause string
 	Fix   string `json:",omitzero"`
-	// Ended is when the last failure ended.
-	Ended time.Time
-	// Flaps counts the failures that began within flapMemory after the one before.
-	Flaps int
 }
 
-// after returns the history after a check that ended now.
-func (f failures) after(status Status, err error, now time.Time) failures {
-	wasFailing := f.Cause != ""
-	recent := now.Sub(f.Ended) < flapMemory
-	if !wasFailing && !recent {
-		f.Flaps = 0
-	}
+// after returns the failure after a check has ended.
+func (f failures) after(status Status, err error) failures {
 	switch {
-	case status == Fails && !wasFailing:
+	case status != Fails:
+		f.Cause, f.Fix = "", ""
+	case f.Cause == "":
 		f.Cause, f.Fix = diagnosis.Of(err).Cause, diagnosis.Of(err).Fix
-		if recent {
-			f.Flaps++
-		}
-	case status != Fails && wasFailing:
-		f.Cause, f.Ended = "", now
 	}
 	return f
 }

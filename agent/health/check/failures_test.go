@@ -45,16 +45,6 @@ func (a *agent) restart() check.State {
 	return first
 }
 
-// flap lets the check fail and pass again. It returns the state after the first pass.
-func (a *agent) flap() check.State {
-	a.says(check.ErrUnhealthy)
-	expect(a.t, a.Check, 3*time.Second, check.Fails)
-	a.says(nil)
-	a.Hurry()
-	synctest.Wait()
-	return a.State()
-}
-
 func TestAFailureOutlivesARestartUntilACheckPasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := startAgent(t)
@@ -89,25 +79,6 @@ func TestAChangedConfigForgetsAFailure(t *testing.T) {
 				t.Errorf("user %q: %+v", user, s)
 			}
 			expect(t, a.Check, time.Second, check.Works)
-		}
-	})
-}
-
-func TestRepeatedFailuresAreCountedAndEachPassCountsAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := startAgent(t)
-		for flaps := range 4 {
-			if s := a.flap(); s.Status != check.Works || s.Flaps != flaps {
-				t.Fatalf("after %d earlier failures: %+v", flaps, s)
-			}
-			if s := a.restart(); s.Flaps != flaps {
-				t.Fatalf("a restart has forgotten %d earlier failures: %+v", flaps, s)
-			}
-			expect(t, a.Check, time.Second, check.Works)
-		}
-		expect(t, a.Check, 15*time.Minute, check.Works)
-		if s := a.flap(); s.Flaps != 0 {
-			t.Errorf("after 15 minutes without a failure: %+v", s)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"roster/integration/rig/frozen"
 )
@@ -28,8 +29,14 @@ func TestTheFirstReleaseRemembersAPassedCheckForTheSameCommand(t *testing.T) {
 }
 
 func TestTheFailuresOfEachReleaseAreReadWhole(t *testing.T) {
+	// The count of earlier failures mattered for 15 minutes. The history of the service begins it again.
+	type stored struct {
+		failures
+		Ended time.Time
+		Flaps int
+	}
 	sinceSchema3 := frozen.Schemas(t, "../../..")[2:]
-	frozen.ReadsWhole[failures](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/check-failed")
+	frozen.ReadsWhole[stored](t, sinceSchema3, "/var/lib/roster/agent/daemons/*/check-failed")
 	sinceSchema4 := frozen.Schemas(t, "../../..")[3:]
-	frozen.ReadsWhole[failures](t, sinceSchema4, "/var/lib/roster/agent/daemons/*/check.*-failed")
+	frozen.ReadsWhole[stored](t, sinceSchema4, "/var/lib/roster/agent/daemons/*/check.*-failed")
 }

@@ -3,7 +3,6 @@ package check
 import (
 	"crypto/sha256"
 	"fmt"
-	"time"
 
 	"roster/agent/host/jsonfile"
 )
@@ -14,22 +13,17 @@ const (
 	failedSuffix  = FailedSuffix
 )
 
-// loadFailures restores the failure or the hold that an earlier agent process saved, unless the
+// loadFailures restores the failure that an earlier agent process saved, unless the
 // config has changed.
 func (c *Check) loadFailures() {
 	var was failures
 	if !c.passed || jsonfile.Read(c.cfg.Record+failedSuffix, &was) != nil || was.Config != c.fingerprint() {
 		return
 	}
-	now := time.Now()
-	if was.Ended.After(now) { // the clock was set back
-		was.Ended = now
-	}
 	c.history, c.stored = was, was
 	if was.Cause != "" {
 		c.state = State{Status: Fails, Err: was.err()}
 	}
-	c.state.Flaps = was.Flaps
 }
 
 // save stores that the check has passed, and its failures, where the files are behind.

@@ -28,6 +28,20 @@ func (c *Check) slowerThan(status Status, now time.Time) time.Duration {
 	return c.cfg.Timeout / slowShare
 }
 
+// watchForHang sets State.Hangs if a check takes QuickStall longer than the fastest one, since an operator's
+// command may always be slow. The next result clears it.
+func (c *Check) watchForHang() (stop func() bool) {
+	hasPassed := c.fastest > 0
+	return time.AfterFunc(c.fastest+QuickStall, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if hasPassed && c.waitsSince.Load() != nil {
+			c.state.Hangs = true
+			signal(c.changed)
+		}
+	}).Stop
+}
+
 // Stalled reports whether the check has waited for Config.StallAfter. That is not a failure yet.
 func (c *Check) Stalled() bool {
 	since := c.waitsSince.Load()

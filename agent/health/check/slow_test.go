@@ -59,8 +59,38 @@ func TestAStallIsKnownWhileItLastsAndIsNoFailure(t *testing.T) {
 				}
 			}
 		}
-		if s := c.State(); s.Flaps > 0 || s.SlowerThan == 0 {
+		if s := c.State(); s.SlowerThan == 0 {
 			t.Errorf("%+v", s)
+		}
+	})
+}
+
+func TestACheckHangsOnlyWhileItTakesMuchLongerThanItCan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var takes atomic.Int64
+		takes.Store(int64(8 * time.Second))
+		c := run(t, check.Config{Interval: time.Second, Func: func(context.Context) error {
+			time.Sleep(time.Duration(takes.Load()))
+			return nil
+		}})
+		hangsWithin := func(seconds int) (hangs bool) {
+			for range seconds {
+				time.Sleep(time.Second)
+				hangs = hangs || c.State().Hangs
+			}
+			return hangs
+		}
+		if hangsWithin(60) {
+			t.Error("a check that is always slow hangs")
+		}
+		takes.Store(int64(20 * time.Second))
+		if !hangsWithin(30) {
+			t.Error("a check that takes 12 s longer does not hang")
+		}
+		takes.Store(int64(8 * time.Second))
+		time.Sleep(30 * time.Second)
+		if hangsWithin(30) {
+			t.Error("it still hangs")
 		}
 	})
 }

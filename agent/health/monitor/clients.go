@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"roster/agent/balancer"
@@ -64,11 +65,14 @@ func (s *Service) refusal() *v1.RefusedService {
 	return slice.Find(s.m.ack.GetRefused(), (*v1.RefusedService).GetService, s.name())
 }
 
+// isNeeded reports whether the last acknowledgement gives the service its full weight despite a fault.
+func (s *Service) isNeeded() bool { return slices.Contains(s.m.ack.GetNeeded(), s.name()) }
+
 func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
 		Closed: s.closed, LastRefused: s.lastRefused, LastFault: s.lastFault,
-		LastShared: s.lastShared, FaultBegan: s.faultBegan,
+		LastShared: s.lastShared, FaultBegan: s.faultBegan, Fails: s.history.Fails,
 	}
 }
 
@@ -114,15 +118,17 @@ func (s *Service) orderedWeight() uint32 {
 
 // weight returns the weight of a service that takes clients.
 func (s *Service) weight() uint32 {
-	if s.standing().Impaired() || s.stalled() || s.late > 0 {
+	isNeeded := s.isNeeded()
+	if s.standing().Impaired() && !isNeeded || s.stalled() || s.late > 0 {
 		return 1 // if all nodes have this fault, their shares stay equal
 	}
 	// Only members know whether a check that has only failed here passes elsewhere.
-	if unheard := time.Since(s.m.acked) > decide.ConfirmedFor; unheard && health.MayBeRefused(s.report) {
+	if unheard := time.Since(s.m.acked) > decide.ConfirmedFor; unheard && !isNeeded && health.MayBeRefused(s.report) {
 		return 1
 	}
 	full := time.Duration(min(s.orderedWeight(), 100))
-	if traits.Of(s.name()).Sticky { // each step of a rising weight would move clients between working nodes
+	// Each step of a rising weight would move sticky clients between working nodes. Without room, it would overload a peer.
+	if traits.Of(s.name()).Sticky || s.history.LacksRoom(time.Now()) {
 		return uint32(full)
 	}
 	ready := min(time.Since(s.readySince), fullWeightAfter)

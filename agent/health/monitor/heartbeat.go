@@ -101,6 +101,9 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 		if slices.Contains(ack.GetSharedFaults(), s.name()) {
 			s.lastShared = m.acked
 		}
+		if ack.GetHasLeader() && s.notePeers(ack, m.acked) {
+			m.update(s)
+		}
 		switch {
 		case s.refusal() != nil:
 			s.lastRefused = m.acked

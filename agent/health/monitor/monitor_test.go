@@ -71,6 +71,7 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			{"a failed check", func() { m.Daemon("auth").PutDown(true) }, ready(1)},
 			{"a confirmation", func() { m.Hear(&v1.HeartbeatAck{Refused: []*v1.RefusedService{{Service: "imap"}}}) }, drain},
 			{"no member", func() { time.Sleep(decide.ConfirmedFor) }, ready(1)},
+			{"peers without room", func() { m.Hear(&v1.HeartbeatAck{Needed: []string{"imap"}}) }, ready(100)},
 			{"a drain", func() { want(v1.Wanted_WANTED_DRAINING) }, drain},
 			{"a stop", func() { want(v1.Wanted_WANTED_UNSPECIFIED) }, down},
 		} {

@@ -3,11 +3,12 @@ package monitor
 import (
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/health/report"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
-// followRetries ends the waits of the checks for which a set has a new `node retry`.
+// followRetries ends the waits of the checks, and forgets the failures, for which a set has a new `node retry`.
 func (m *Monitor) followRetries(set *v1.AssignmentSet) {
 	last := m.set
 	m.set = set
@@ -22,6 +23,8 @@ func (m *Monitor) followRetries(set *v1.AssignmentSet) {
 		was := slice.Find(last.GetAssignments(), (*v1.Assignment).GetService, s.name())
 		if is.GetRetryTime() != nil && !proto.Equal(is.GetRetryTime(), was.GetRetryTime()) {
 			s.retryChecks()
+			s.history = report.History{}
+			m.update(s)
 		}
 	}
 }

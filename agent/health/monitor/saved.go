@@ -29,7 +29,8 @@ type Saved struct {
 	// Parts has the results of the default check, by the name of each part.
 	Parts map[string]report.Result `json:",omitempty"`
 	// LastStart is how long the last start of its daemon took.
-	LastStart time.Duration `json:",omitzero"`
+	LastStart time.Duration  `json:",omitzero"`
+	History   report.History `json:",omitzero"`
 	// The other fields are about the operator's check of its daemon.
 	Check, IdleCheck report.Result `json:",omitzero"`
 	PassesAsSpare    bool          `json:",omitzero"`
@@ -79,6 +80,7 @@ func (s *Service) recall(was Saved) {
 		s.certificate = was.Certificate
 	}
 	maps.Copy(s.earlier, was.Signals)
+	s.history = was.History
 }
 
 func (c *daemonCheck) recall(was Saved) {
@@ -150,6 +152,7 @@ func (m *Monitor) saved() map[string]Saved {
 		is := Saved{
 			State: s.report.GetState(), PID: s.report.GetPid(), Gone: s.report.GetGone(), Down: d.down,
 			Refuses: s.refuses, Refused: !s.lastRefused.IsZero(), Certificate: s.certificate, LastStart: d.starts.last,
+			History: s.history,
 		}
 		for _, c := range d.checks {
 			if countsFor(c.cfg.Part, s.name()) {

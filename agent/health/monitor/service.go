@@ -41,11 +41,14 @@ type Service struct {
 	answered time.Time
 	// failsUntil is the time of the last KeepFailure.
 	failsUntil time.Time
-	// These four are those of report.Facts.
+	// These five are those of report.Facts.
 	checkFailedSince time.Time
 	certificate      v1.Validity
 	signals          map[string]*v1.Signal
 	earlier          map[string]report.Entry
+	portTests        []*v1.PortTest
+	// history has its recent failures.
+	history report.History
 	clients
 
 	// report is never changed, only replaced. announced is the newest one that members may hear.
@@ -60,12 +63,14 @@ func (s *Service) facts(now time.Time) report.Facts {
 		Checks: s.daemon.resultsFor(s.name()), AwaitsCheck: s.awaitsCheck(now), CheckFailedSince: s.checkFailedSince,
 		IdleCheck: s.daemon.idleResult(), Certificate: s.certificate, Blocks: s.daemon.blocks(),
 		DrainsSick: s.drainsSick(), RefusesClients: s.refuses,
-		Signals: s.signals, Earlier: s.earlier, StartDuration: s.daemon.starts.reported(),
+		Signals: s.signals, Earlier: s.earlier, StartDuration: s.daemon.starts.reported(), PortTests: s.portTests,
 	}
 }
 
 // setReport stores the next report, and the times that later decisions need.
 func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
+	s.noteFailure(next, now)
+	s.history.AddTo(next, now)
 	if health.OfReport(s.report).MayLoseClients || health.OfReport(next).MayLoseClients {
 		s.lastFault = now
 	}
@@ -95,7 +100,7 @@ func (s *Service) setReport(next *v1.ServiceReport, now time.Time) {
 		s.readySince = now
 	}
 	s.isFound = s.isFound && next.GetState() == starting && s.daemon.activity.Runs && s.daemon.started.IsZero()
-	s.announced, s.wasUnready = next, !ready && !s.isFound
+	s.announced, s.wasUnready = next, !ready && !s.isFound && !s.isNeeded()
 }
 
 // noteFault follows the beginning of the fault that the next report shows.
@@ -220,6 +225,16 @@ func (s *Service) PutSignal(name string, value v1.SignalValue, detail string) {
 		s.signals[name] = &v1.Signal{Name: name, Value: value, Detail: detail}
 	}
 	s.m.update(s)
+}
+
+// PutPortTests takes the results for a service on silent nodes.
+func (m *Monitor) PutPortTests(service string, all []*v1.PortTest) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if s := m.Service(service); s != nil {
+		s.portTests = all
+		m.update(s)
+	}
 }
 
 // AwaitCheck keeps a service that has just begun to answer from being ready, until a new check has ended.

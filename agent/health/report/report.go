@@ -34,9 +34,6 @@ const (
 // may be no leader meanwhile.
 const longFailure = time.Minute
 
-// flapsFrom is the number of failures in a short time from which a check is said to flap.
-const flapsFrom = 3
-
 // Facts are all that the report of one service depends on.
 type Facts struct {
 	// Probed is what the worker found. If Recalled is true, it is from the last agent process.
@@ -62,6 +59,8 @@ type Facts struct {
 	Earlier map[string]Entry
 	// StartDuration is that of its daemon, or 0.
 	StartDuration time.Duration
+	// PortTests are its results for the same service on silent nodes.
+	PortTests []*v1.PortTest
 }
 
 // Block says why a daemon must get no clients although it answers. The zero value blocks nothing.
@@ -91,7 +90,7 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 	if f.StartDuration > 0 {
 		r.StartDuration = durationpb.New(f.StartDuration)
 	}
-	r.Certificate = f.Certificate
+	r.Certificate, r.PortTests = f.Certificate, f.PortTests
 	r.Unchecked = checked.Began.IsZero() && node.Serves(r) && !health.OfReport(r).MayLoseClients
 	r.RefusesClients = f.RefusesClients && r.GetState() != starting
 	r.Signals = f.signals(r, last, now)
@@ -113,10 +112,6 @@ func addCheck(r *v1.ServiceReport, is check.State, awaits bool) {
 		r.CheckFailed = is.Status == check.Fails
 		if is.Status != check.Fails && is.Status != check.Works {
 			r.Notices = append(r.Notices, UnknownHealth(is.Err))
-		}
-		if failures := is.Flaps + 1; r.GetCheckFailed() && failures >= flapsFrom {
-			text := diagnosis.Sprintf("its check has failed %d times in a short time; fix: find out why its store or its check keeps failing", failures)
-			r.Notices = append(r.Notices, text.Warning(health.WarnFlaps))
 		}
 	case is.SlowerThan > 0:
 		text := diagnosis.Sprintf("checks are slow: several took more than %s lately, so clients wait too; fix: look at the load of the store and of this host", is.SlowerThan)

@@ -85,24 +85,3 @@ func TestAReportHasTheFixOfACheckApartFromWhatTheDaemonSaid(t *testing.T) {
 		}
 	}
 }
-
-func TestACheckFlapsFromItsThirdFailureAndOnlyWhileItFails(t *testing.T) {
-	failed := Result{Passed: true}.After(health.False, check.ErrUnhealthy, now)
-	fails := func(flaps int) Part {
-		return Part{State: check.State{Status: check.Fails, Err: check.ErrUnhealthy, Began: now, Flaps: flaps}, Result: failed}
-	}
-	passes := Part{State: check.State{Status: check.Works, Began: now, Flaps: 5}, Result: failed.After(health.True, nil, now)}
-	for name, c := range map[string]struct {
-		part  Part
-		flaps bool
-	}{
-		"the second failure": {fails(1), false},
-		"the third failure":  {fails(2), true},
-		"a pass after six":   {passes, false},
-	} {
-		r := Of(Facts{Probed: &v1.ServiceReport{State: serving}, Checks: Checks{Parts: []Part{c.part}}}, nil, now)
-		if warns := len(r.GetNotices()) > 0; health.Flaps(r) != c.flaps || warns != c.flaps {
-			t.Errorf("%s: %v", name, r)
-		}
-	}
-}

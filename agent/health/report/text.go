@@ -9,7 +9,6 @@ import (
 	"roster/agent/decide"
 	"roster/agent/health/check"
 	"roster/internal/diagnosis"
-	"roster/internal/health"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -49,9 +48,7 @@ func finishTexts(r *v1.ServiceReport) {
 	mayBeQuoted := r.GetCheckFailed() || r.GetState() == failing || r.GetState() == starting || r.GetState() == stopped
 	for _, n := range r.GetNotices() {
 		n.Text, n.Diagnosis = diagnosis.OfNotice(n).Stored()
-		// The count of a check's failures would make each of them look like another cause.
-		countsFailures := n.GetCode() == health.WarnFlaps
-		if mayBeQuoted && n.GetAdvice() || countsFailures {
+		if mayBeQuoted && n.GetAdvice() {
 			continue
 		}
 		if n.GetUnknown() != v1.Observed_OBSERVED_HEALTH && n.GetHappenTime() == nil {

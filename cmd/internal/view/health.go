@@ -53,7 +53,7 @@ func testList(h *v1.ServiceHealth) string {
 
 // passedNowhere says why a false signal has not made a service sick, or returns "".
 func passedNowhere(h *v1.ServiceHealth, s *v1.Signal) string {
-	if s.GetValue() != health.False || h.GetGrade() >= health.Impaired {
+	if s.GetValue() != health.False || health.GradeOf(h.GetGrade()) >= health.Unsteady {
 		return ""
 	}
 	if s.GetName() == health.IdleCheck {
@@ -114,7 +114,7 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 			message = diagnosis.OneLine(message, look.Width)
 		}
 		label := "Spares with a warning: "
-		if reasons.ServiceWord(health.Impaired, signal) == reasons.WordSick {
+		if reasons.ServiceWord(health.Impaired.Proto(), signal) == reasons.WordSick {
 			label = "Spares that are sick: "
 		}
 		look.text(out, look.Paint.Warn(label), ids(impaired.names[signal])+"; "+message)
@@ -124,7 +124,7 @@ func spares(out *strings.Builder, look Look, all []*v1.Spare, whole bool) {
 // impairedBy returns the signal that impairs a service of a spare, or nil.
 func impairedBy(spare *v1.Spare) *v1.Signal {
 	for _, h := range spare.GetServices() {
-		if h.GetGrade() >= health.Impaired {
+		if health.GradeOf(h.GetGrade()) >= health.Unsteady {
 			return cmp.Or(h.GetSignals()...)
 		}
 	}

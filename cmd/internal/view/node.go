@@ -20,7 +20,7 @@ import (
 
 // MayHaveFault reports whether a node is not up, or has a service whose grade is not good.
 func MayHaveFault(answer *v1.GetNodeResponse) bool {
-	isNotGood := func(h *v1.ServiceHealth) bool { return h.GetGrade() != health.Good }
+	isNotGood := func(h *v1.ServiceHealth) bool { return health.GradeOf(h.GetGrade()) != health.Good }
 	return answer.GetNode().GetState() != v1.NodeState_NODE_STATE_UP || slices.ContainsFunc(answer.GetHealth(), isNotGood)
 }
 

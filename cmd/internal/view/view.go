@@ -66,7 +66,7 @@ func (l Look) StateStyle(state protoreflect.Enum) func(string) string {
 		return l.Paint.Good
 	case v1.StatusState_STATUS_STATE_FLOOR_BROKEN, v1.StatusState_STATUS_STATE_NO_QUORUM, v1.NodeState_NODE_STATE_DOWN,
 		v1.NodeState_NODE_STATE_UNSPECIFIED, v1.EndpointState_ENDPOINT_STATE_UNKNOWN, v1.ServiceState_SERVICE_STATE_FAILING,
-		v1.Grade_GRADE_IMPAIRED, v1.Grade_GRADE_GONE:
+		v1.Grade_GRADE_UNSTEADY, v1.Grade_GRADE_IMPAIRED, v1.Grade_GRADE_GONE:
 		return l.Paint.Bad
 	case v1.ServiceState_SERVICE_STATE_UNSPECIFIED, v1.ServiceState_SERVICE_STATE_STOPPED, v1.ServiceState_SERVICE_STATE_DRAINED,
 		v1.PlanState_PLAN_STATE_UNSPECIFIED, v1.PlanState_PLAN_STATE_REJECTED, v1.PlanState_PLAN_STATE_OFF:

@@ -69,16 +69,14 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return i.State == NeverWorked && i.StartsMute
 	}
 	switch {
+	case c.hasReturned(h):
+		return "fault-returns/" + string(a.Path)
 	case r.needsStart && c.anyHost(h.Client, startsMute):
 		return "no-start/beside-a-mute-start"
 	case r.needsStart:
 		return cause
-	case h.kind == failedLogin && c.holdsNow(ground{Handover, c.twoUnheardAt}):
-		return cause + "/beside-a-second-loss"
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
-	case h.kind == failingNode && c.holdsNow(ground{Notice, c.doubtedAt[Start{r.node, h.Service}]}):
-		return "beside-a-doubted-node"
 	case h.kind == failingNode:
 		return c.whyFails(a, h.node)
 	case h.kind == noNode:
@@ -151,6 +149,8 @@ func (c *checker) ruleOn(a Attempt, h harmed, began time.Time) ruling {
 		noticed = c.latest(noticed, c.members().only(c.needsMembers(h)))
 	}
 	switch {
+	case obstacle == "" && !remedy.needsStart && c.hasReturned(h):
+		return ruling{class: Late, remedy: remedy}
 	case c.holdsNow(noticed):
 		return ruling{class: InTime, excuse: noticed.excuse}
 	case obstacle != "":

@@ -115,7 +115,7 @@ var Excuses = map[Excuse]struct {
 	Deadline:       {0, "while the deadline of a drain has passed"},
 	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},
 	ProxyHeader:    {arrives, "while nodes need a PROXY header that the path does not send"},
-	OldSchema:      {arrives, "while --max-schema keeps the cluster below schema 3; for incidents, below 4"},
+	OldSchema:      {arrives, "while --max-schema keeps the cluster below schema 3; for incidents, below 4, and for their other effects, below 6"},
 	OperatorHolds:  {arrives, "while a freeze, drain, cordon, grant, policy or `mode: observe` forbids it"},
 	OpenOrder:      {0, "while an order that approves such a move is open"},
 	NewFloor:       {0, "while a floor has not been reached"},

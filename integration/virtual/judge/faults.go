@@ -10,8 +10,6 @@ type faultState struct {
 	heardAt map[string]time.Time
 	// membersAt is when the members last had a fault, and leaderlessAt when they last had no leader.
 	membersAt, leaderlessAt time.Time
-	// twoUnheardAt is when the agents of two or more hosts last did not reach the members.
-	twoUnheardAt time.Time
 	// wrongClock and oldSchema are the grounds that concern the whole cluster.
 	wrongClock, oldSchema ground
 }
@@ -32,9 +30,6 @@ func (c *checker) noteFaults() {
 	}
 	c.wrongClock = c.while(WrongClock, nil, c.look.WrongClock)
 	c.oldSchema = c.while(OldSchema, nil, c.look.OldSchema)
-	if c.unheardHosts() > 1 {
-		c.twoUnheardAt = c.now
-	}
 	for node, h := range c.look.Hosts {
 		if h.Heard {
 			c.heardAt[node] = c.now

@@ -75,7 +75,7 @@ func (c *checker) incidentAdmits(s suffering) {
 		cause := s.harm.String()
 		if slices.ContainsFunc(c.toldEffects(), func(e Effect) bool { return e.Harm >= s.harm }) {
 			cause = "beside-another-service"
-			if c.excused(c.given(OldSchema, c.look.OneEffect)) {
+			if c.excused(c.given(OldSchema, c.look.LastSchema)) {
 				return
 			}
 		}

@@ -151,7 +151,9 @@ func newChecker(h History) *checker {
 		h: h, tally: NewTally(), look: &Observation{}, before: &Observation{}, emptied: map[string]bool{}, troubledAt: times(),
 		excuseState: excuseState{lastHeld: map[situation]time.Time{}, lastUsed: map[Excuse]time.Time{}},
 		faultState:  faultState{faultAt: times(), showsAt: times(), heardAt: times()},
-		remedyState: remedyState{tries: map[Start]try{}, doubtedAt: map[Start]time.Time{}, lastSeenWorking: map[Start]bool{}},
+		remedyState: remedyState{
+			tries: map[Start]try{}, lastSeenWorking: map[Start]bool{}, relapses: map[Start]relapse{},
+		},
 		floorState: floorState{
 			instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[Part]int{},
 			taken: times(), added: times(), removed: times(),

@@ -15,8 +15,8 @@ type Observation struct {
 	Faults, WrongClock bool
 	// OldSchema is true while --max-schema keeps the cluster below schema 3, and NoIncidents below 4.
 	OldSchema, NoIncidents bool
-	// OneEffect is true below schema 6, where an incident cannot store the effects on other services.
-	OneEffect bool
+	// LastSchema is true while it keeps the cluster at the schema of the last release.
+	LastSchema bool
 	// Restoring is true while the members join a restored one, which may lead without a majority of them.
 	Restoring bool
 	// Epoch changes with each restore.

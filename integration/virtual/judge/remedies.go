@@ -22,8 +22,7 @@ type remedyState struct {
 	tries map[Start]try
 	// lastSeenWorking has the services that had been working for a while when their agent was last heard.
 	lastSeenWorking map[Start]bool
-	// doubtedAt is when the check of a service last failed although it was fit, as in an overload.
-	doubtedAt map[Start]time.Time
+	relapses        map[Start]relapse
 	// safeModeBegan is zero without safe mode.
 	safeModeBegan time.Time
 }
@@ -31,13 +30,11 @@ type remedyState struct {
 func (c *checker) noteRemedies() {
 	type ready Start
 	c.noteTries()
+	c.noteRelapses()
 	c.safeModeBegan = c.safeModeSince()
 	for node, h := range c.look.Hosts {
-		for service, i := range h.Services {
+		for service := range h.Services {
 			key := Start{node, service}
-			if i.Fit && (i.WrongCheck || i.WasTold) {
-				c.doubtedAt[key] = c.now
-			}
 			if h.Heard {
 				c.lastSeenWorking[key] = c.look.ready(Client{Service: service}, node) && c.lasted(ready(key)) >= Excuses[Heartbeats].Limit
 			}
@@ -62,7 +59,9 @@ func (c *checker) bestRemedy(a Attempt, h harmed) (remedy, Excuse) {
 		runs := i.Wants == Serving && (i.State == Works || i.State == Refused)
 		r := remedy{node: node, needsStart: !runs}
 		if why := c.keepsFrom(a, h, r); why != "" {
-			obstacle = cmp.Or(obstacle, why)
+			if obstacle == "" || obstacle == UnknownLoad { // that is also what the overloaded nodes themselves get
+				obstacle = why
+			}
 			continue
 		}
 		r.since = c.since(usable{h.Client, node, r.needsStart})
@@ -125,7 +124,7 @@ func (c *checker) onlySeemsToFail(h harmed) bool {
 func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 	host := c.look.Hosts[h.node]
 	i := host.Services[h.Service]
-	// A balancer's own check sees neither a lost store nor a missing guard.
+	// A test of its port sees neither a lost store nor a missing guard.
 	passesOwnCheck := i.sick() || i.Unguarded && !host.AgentRuns
 	isSent := h.kind == failingNode
 	mayBeAway := func(node string, _ Host) bool { return c.mayBeAway(node, h.Service) }
@@ -133,9 +132,9 @@ func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 	unknown := func(_ string, other Host) bool { return c.restored && other.Joined && other.Unconfirmed }
 	return c.firstHolding(
 		c.given(NoLeader, !c.look.Leader && c.needsMembers(h)),
-		c.given(Unheard, isSent && !host.Heard && passesOwnCheck && !h.Path.followsMembers()),
+		c.given(Unheard, isSent && !host.Heard && passesOwnCheck),
 		c.given(Unheard, h.kind == failedLogin && !host.Heard && host.Dovecot.Answers),
-		c.withinSafeModeMax().only(isSent && !host.Heard && h.Path.followsMembers()),
+		c.withinSafeModeMax().only(isSent && !host.Heard && h.Path.followsMembers() && !c.hasWitness(h.node)),
 		c.given(NoResult, i.sick() && host.LosesChecks),
 		c.given(OperatorHolds, isSent && host.Observes && h.Path == Gate),
 		c.given(AcceptedOutage, c.look.count(h.Client).working == 0 && (c.accepted(a) || c.anyHost(h.Client, mayBeAway))),
@@ -145,6 +144,22 @@ func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 		c.mayStillBeOpen(h.node).only(h.kind == failedLogin),
 		c.given(OpenMailbox, h.kind == failedLogin && c.anyHost(h.Client, unknown)),
 	)
+}
+
+// hasWitness reports whether one of any four other hosts can tell that a silent one no longer answers. Its agent
+// must be heard, and must have run while that host was heard.
+func (c *checker) hasWitness(node string) bool {
+	others, blind := 0, 0
+	for other, h := range c.look.Hosts {
+		if other == node || !h.Joined {
+			continue
+		}
+		others++
+		if !h.Heard || c.heardAt[node].Sub(h.AgentStarted) < Excuses[Heartbeats].Limit {
+			blind++
+		}
+	}
+	return blind < min(4, others) && !c.look.LastSchema
 }
 
 // withinSafeModeMax applies for as long as the operator's policy lets safe mode wait.

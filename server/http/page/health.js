@@ -12,6 +12,7 @@ const tests = {
   "listens": ["port", "it accepts no connections", "it is unknown whether it listens"],
   "answers": ["probe", "its probe fails", "its probe has no result"],
   "works": ["check", "its check fails", "its check has no result"],
+  "steady": ["history", "it keeps failing", "it is unknown whether it keeps failing"],
   "idle-check": ["check", "its check fails while its daemon is stopped", "its check has no result while its daemon is stopped"],
   "space": ["disk space", "its store has no space for new mail", "the free space of its store is unknown"],
   "certificate": ["certificate", "clients refuse its certificate", "its certificate is unknown"],
@@ -27,6 +28,7 @@ export function serviceWord(service) {
   const signal = service?.signals[0]?.name;
   if (!service || service.grade === "good") return "ready";
   if (service.grade === "unknown") return "health unknown";
+  if (service.grade === "unsteady") return "unsteady";
   if (signal === "heard") return "down";
   if (service.grade === "gone") return "does not listen";
   if (["answers", "works", "idle-check"].includes(signal)) return "sick";

@@ -136,12 +136,12 @@ func (g gauges) serviceHealth(s *v1.Status) {
 	}
 	counts := map[series]float64{}
 	for name := range s.GetServices() {
-		counts[series{service: name, role: "assigned", grade: health.Good}] = 0
-		counts[series{service: name, role: "spare", grade: health.Good}] = 0
+		counts[series{service: name, role: "assigned", grade: health.Good.Proto()}] = 0
+		counts[series{service: name, role: "spare", grade: health.Good.Proto()}] = 0
 	}
 	for _, n := range s.GetNodes() {
 		for _, name := range n.GetServices() {
-			key := series{service: name, role: "assigned", grade: health.Good}
+			key := series{service: name, role: "assigned", grade: health.Good.Proto()}
 			if h := slice.Find(n.GetHealth(), (*v1.ServiceHealth).GetService, name); h != nil {
 				key.grade, key.signal = h.GetGrade(), cmp.Or(h.GetSignals()...).GetName()
 			}

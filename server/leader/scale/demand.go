@@ -102,7 +102,8 @@ func takesClients(nodes []*v1.Node) func(*v1.Node, string) bool {
 		if peers == nil {
 			peers = new(health.Count(nodes))
 		}
-		return !peers.Refuses(n, service)
+		isLastResort := health.IsUnsteady(n, service) && peers.SteadyHaveRoom(n, service)
+		return !isLastResort && !peers.Refuses(n, service)
 	}
 }
 

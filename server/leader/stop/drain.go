@@ -12,7 +12,6 @@ import (
 	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
-	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -59,7 +58,7 @@ func gradeSpares(all []*v1.Reason, nodes []*v1.Node) {
 		service, ids := why.GetArgs()["service"], strings.Split(why.GetArgs()["others"], ",")
 		others := slice.Map(ids, func(id string) *v1.Node { return slice.Find(nodes, (*v1.Node).GetId, id) })
 		if !slices.ContainsFunc(others, func(n *v1.Node) bool { return node.Assignment(n, service) != nil }) {
-			why.Args["grade"] = enum.Word(health.Of(others[0], service).Grade)
+			why.Args["grade"] = health.Of(others[0], service).Grade.String()
 		}
 	}
 }

@@ -1,5 +1,6 @@
 # The store of the only node fails 27 times. That is one incident, which counts only the time of the failures.
-cluster imap seed=1 round-trip=200
+# Before schema 6 no node is unsteady, so each pass is a recovery.
+cluster imap schema=5 seed=1 round-trip=200
 host mail-1 region=a zone=a1
 1s lose-store mail-1 for=17s
 26s lose-store mail-1 for=17s

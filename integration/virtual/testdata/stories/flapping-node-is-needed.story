@@ -1,14 +1,12 @@
-# One of two nodes loses its store three times. The other one cannot carry all clients, so it takes them
-# again as soon as it works.
-cluster imap seed=1 round-trip=200 load=130 patient=yes
-host mail-1 region=a zone=z1
-host mail-2 region=a zone=z2
-1s lose-store mail-1 for=6s
-15s lose-store mail-1 for=6s
-40s lose-store mail-1 for=6s
-45s idle mail-2 for=30s
-expect always host mail-1 imap works from=51s
+# A node keeps failing, and its only peer cannot carry all clients. So it gets its share whenever it works.
+cluster imap load=190 patient=yes round-trip=200 seed=1
+host mail-1 region=a zone=z1 store=a
+host mail-2 region=a zone=z2 store=a
+1s lose-store mail-1 for=3s
+11s lose-store mail-1 for=3s
+21s lose-store mail-1 for=3s
+1s wait for=110s
+expect host mail-1 imap refused from=26s until=40s
+expect never failures imap from=70s
 -- t1 --
-name: t1
-pools: [{name: all, services: [imap], all: true}]
-dns: {zone: cluster.test, ttl: 2s}
+{name: t1, pools: [{name: all, services: [imap], all: true}], dns: {zone: cluster.test, ttl: 2s}}

@@ -5,7 +5,8 @@ host mail-1 region=a store=a zone=a1
 host mail-2 region=a store=a zone=a2
 host mail-3 region=a store=a zone=a3
 host mail-4 region=a store=a zone=a4
-5s power-off mail-1 mail-2 mail-4 for=50s
+5s power-off mail-1 mail-2 for=50s
+5s kill-agent mail-4 for=50s
 expect event safe_mode.entered
 expect always effect USERS_OFFLINE from=20s until=50s
 expect always effect EFFECT_UNKNOWN from=20s until=50s

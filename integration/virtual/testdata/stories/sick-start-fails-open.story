@@ -1,5 +1,5 @@
 # The check is wrong on all nodes, so a new service gets clients although it is sick. Its gate opens for them.
-cluster imap webdav combined=yes latency=20ms round-trip=100 seed=1798888636145
+cluster imap webdav combined=yes latency=20ms round-trip=100 seed=1
 host mail-1 region=a store=a zone=a2
 host mail-2 region=b store=a zone=b1
 host mail-3 region=b store=a zone=b2

@@ -13,7 +13,8 @@ host mail-7 region=a store=a zone=a2
 47s kill-agent mail-1 mail-4 for=32s
 expect event assignment.stand_in * webdav until=79s
 expect event node.up mail-4 from=79s until=88s
-expect never event assignment.drain * webdav until=90s
+expect never event assignment.drain mail-6 webdav until=90s
+expect event assignment.drain mail-6 webdav from=91s
 expect event assignment.returned * webdav from=91s
 -- t1 --
 name: t1

@@ -1,6 +1,6 @@
 # A recovery that waits for a removed host is not OK, and its end leaves the owners as they are.
 # The recovery waits only if the members are lost during a move of users. Not every seed does that.
-cluster imap webdav housekeeping round-trip=200 seed=1 users=fence
+cluster imap webdav housekeeping round-trip=200 seed=2 users=fence
 host mail-1 region=b store=a zone=b2
 host mail-2 region=c store=a zone=c2
 host mail-3 region=b store=a zone=b1

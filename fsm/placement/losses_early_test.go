@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -50,4 +51,31 @@ func TestAStartThatEndsOtherSessionsWaitsForDownAfter(t *testing.T) {
 	w.expectStandIns("before down_after", "")
 	w.pass(10 * time.Second)
 	w.expectStandIns("after down_after", "node-2: webdav for files")
+}
+
+func TestOneStandInStartsAtOnceWhileTheWorkingNodesAreTooFew(t *testing.T) {
+	w := newWorld(t, topologyOf(count("files", 3, "webdav")), plainNodes(5))
+	w.failCheck("node-1")
+	w.expectStandIns("two of three work", "")
+	node.Report(w.node("node-3"), "webdav").TooFewNodes = 2
+	w.expectStandIns("they lack room", "node-4: webdav for files")
+
+	w = newWorld(t, topologyOf(count("files", 3, "webdav")), plainNodes(5))
+	w.failCheck("node-1")
+	w.failCheck("node-2")
+	w.expectStandIns("one of three works", "node-4: webdav for files")
+}
+
+func TestAnUnsteadyNodeHasAStandInUnlessAllPeersAreUnsteady(t *testing.T) {
+	setUnsteady := func(w *world, id string, is bool) { node.Report(w.node(id), "webdav").Unsteady = is }
+	w := newWorld(t, topologyOf(count("files", 2, "webdav")), plainNodes(4))
+	setUnsteady(w, "node-1", true)
+	setUnsteady(w, "node-2", true)
+	w.expectStandIns("both are unsteady", "")
+	setUnsteady(w, "node-2", false)
+	w.expectStandIns("one is unsteady", "node-3: webdav for files")
+	w.pass(time.Hour)
+	w.expectStandIns("it still is", "node-3: webdav for files")
+	setUnsteady(w, "node-1", false)
+	w.expectStandIns("it is calm", "")
 }

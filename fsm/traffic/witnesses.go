@@ -1,0 +1,89 @@
+package traffic
+
+import (
+	"net/netip"
+	"slices"
+
+	"roster/internal/health"
+	"roster/internal/node"
+	v1 "roster/proto/roster/v1"
+)
+
+// witnesses says which agents test the ports of which nodes. The result is in [health.Peers.Reach].
+type witnesses struct {
+	// ports has the ports that each node tests, and of has the nodes that test each node.
+	ports map[string][]*v1.WatchedPort
+	of    map[string][]string
+}
+
+// WatchedPorts returns the ports that the agent of a node must test. Callers must not change them.
+func (r *Rule) WatchedPorts(id string) []*v1.WatchedPort { return r.witnesses().ports[id] }
+
+// Witnesses returns the nodes that test some port of a node.
+func (r *Rule) Witnesses(id string) []string { return r.witnesses().of[id] }
+
+// chooseWitnesses gives each assigned service up to four witnesses among the nodes that can run it, spares
+// included. The choice ignores their health, since a witness must have reached a port before its agent is silent.
+func chooseWitnesses(nodes []*v1.Node) witnesses {
+	var services []string
+	canRun := map[string][]*v1.Node{}
+	for _, n := range nodes {
+		for _, claim := range n.GetClaims().GetServices() {
+			if canRun[claim.GetName()] == nil {
+				services = append(services, claim.GetName())
+			}
+			canRun[claim.GetName()] = append(canRun[claim.GetName()], n)
+		}
+	}
+	all := witnesses{ports: map[string][]*v1.WatchedPort{}, of: map[string][]string{}}
+	for _, service := range services {
+		ring := canRun[service]
+		steps := stepsInRing(len(ring))
+		for i, n := range ring {
+			port := watchedPort(n, service)
+			if port == nil {
+				continue
+			}
+			for _, step := range steps {
+				witness := ring[(i+step)%len(ring)].GetId()
+				all.ports[witness] = append(all.ports[witness], port)
+				all.of[n.GetId()] = append(all.of[n.GetId()], witness)
+			}
+		}
+	}
+	return all
+}
+
+// stepsInRing returns how far the witnesses of a node are from it. Neighbours by name are often in one
+// rack, so two witnesses are far away.
+func stepsInRing(size int) []int {
+	steps := []int{1, max(2, 2*size/5), (3*size + 4) / 5, size - 1}
+	slices.Sort(steps)
+	return slices.DeleteFunc(slices.Compact(steps), func(step int) bool { return step <= 0 || step >= size })
+}
+
+// watchedPort returns the port that shows best whether a service answers, or nil. A witness is no trusted
+// proxy, so it can only connect to a port that expects a PROXY header.
+func watchedPort(n *v1.Node, service string) *v1.WatchedPort {
+	if !node.WasReady(n, service) {
+		return nil
+	}
+	var best *v1.Endpoint
+	for _, e := range node.Claim(n, service).GetEndpoints() {
+		if isLoopback(e.GetHost()) && !isLoopback(n.GetAddress()) {
+			continue // a witness would test its own daemon
+		}
+		if best == nil || best.GetProxyProtocol() > 0 && e.GetProxyProtocol() <= 0 {
+			best = e
+		}
+	}
+	if best == nil {
+		return nil
+	}
+	return &v1.WatchedPort{Node: n.GetId(), Endpoint: best, Silent: health.IsSilent(n)}
+}
+
+func isLoopback(host string) bool {
+	address, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && (address.IsLoopback() || address.IsUnspecified())
+}
