@@ -5,7 +5,6 @@ package traffic
 
 import (
 	"slices"
-	"sync"
 
 	"roster/fsm/freeze"
 	"roster/internal/health"
@@ -44,18 +43,13 @@ type Rule struct {
 	further map[nodeOfStore]bool
 	// divided is the result of dividedServices.
 	divided map[string]bool
-	// witnesses calls chooseWitnesses once.
-	witnesses func() witnesses
 	// ignoresKeptDeliveries makes a copy of the rule group the MTAs as before schema 6.
 	ignoresKeptDeliveries bool
 }
 
 // New returns the rule for a cluster.
 func New(c Cluster) *Rule {
-	return &Rule{
-		Cluster: c, Peers: health.Count(c.Nodes), shares: sharesOf(c), further: furtherDovecots(c), divided: dividedServices(c.Nodes),
-		witnesses: sync.OnceValue(func() witnesses { return chooseWitnesses(c.Nodes) }),
-	}
+	return &Rule{Cluster: c, Peers: health.Count(c.Nodes), shares: sharesOf(c), further: furtherDovecots(c), divided: dividedServices(c.Nodes)}
 }
 
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service

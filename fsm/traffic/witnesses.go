@@ -9,22 +9,16 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// witnesses says which agents test the ports of which nodes. The result is in [health.Peers.Reach].
-type witnesses struct {
-	// ports has the ports that each node tests, and of has the nodes that test each node.
-	ports map[string][]*v1.WatchedPort
-	of    map[string][]string
+// Witnesses says which agents test the ports of which nodes. The result is in [health.Peers.Reach].
+type Witnesses struct {
+	// Ports has the ports that each node tests, and Of has the nodes that test each node.
+	Ports map[string][]*v1.WatchedPort
+	Of    map[string][]string
 }
 
-// WatchedPorts returns the ports that the agent of a node must test. Callers must not change them.
-func (r *Rule) WatchedPorts(id string) []*v1.WatchedPort { return r.witnesses().ports[id] }
-
-// Witnesses returns the nodes that test some port of a node.
-func (r *Rule) Witnesses(id string) []string { return r.witnesses().of[id] }
-
-// chooseWitnesses gives each assigned service up to four witnesses among the nodes that can run it, spares
+// ChooseWitnesses gives each assigned service up to four witnesses among the nodes that can run it, spares
 // included. The choice ignores their health, since a witness must have reached a port before its agent is silent.
-func chooseWitnesses(nodes []*v1.Node) witnesses {
+func ChooseWitnesses(nodes []*v1.Node) Witnesses {
 	var services []string
 	canRun := map[string][]*v1.Node{}
 	for _, n := range nodes {
@@ -35,7 +29,7 @@ func chooseWitnesses(nodes []*v1.Node) witnesses {
 			canRun[claim.GetName()] = append(canRun[claim.GetName()], n)
 		}
 	}
-	all := witnesses{ports: map[string][]*v1.WatchedPort{}, of: map[string][]string{}}
+	all := Witnesses{Ports: map[string][]*v1.WatchedPort{}, Of: map[string][]string{}}
 	for _, service := range services {
 		ring := canRun[service]
 		steps := stepsInRing(len(ring))
@@ -46,8 +40,8 @@ func chooseWitnesses(nodes []*v1.Node) witnesses {
 			}
 			for _, step := range steps {
 				witness := ring[(i+step)%len(ring)].GetId()
-				all.ports[witness] = append(all.ports[witness], port)
-				all.of[n.GetId()] = append(all.of[n.GetId()], witness)
+				all.Ports[witness] = append(all.Ports[witness], port)
+				all.Of[n.GetId()] = append(all.Of[n.GetId()], witness)
 			}
 		}
 	}

@@ -68,10 +68,10 @@ func TestEachNodeHasUpToFourWitnessesAndTestsAsManyPorts(t *testing.T) {
 		for _, n := range nodes {
 			n.Claims.Services[0].Endpoints = []*v1.Endpoint{{Host: "mail.test", Port: 143}}
 		}
-		rule, want := New(Cluster{Nodes: nodes}), min(4, size-1)
+		chosen, want := ChooseWitnesses(nodes), min(4, size-1)
 		for _, n := range nodes {
-			witnesses := slices.Compact(slices.Sorted(slices.Values(rule.Witnesses(n.GetId()))))
-			if len(witnesses) != want || slices.Contains(witnesses, n.GetId()) || len(rule.WatchedPorts(n.GetId())) != want {
+			witnesses := slices.Compact(slices.Sorted(slices.Values(chosen.Of[n.GetId()])))
+			if len(witnesses) != want || slices.Contains(witnesses, n.GetId()) || len(chosen.Ports[n.GetId()]) != want {
 				t.Errorf("node %s of %d has the witnesses %v", n.GetId(), size, witnesses)
 			}
 		}
@@ -83,8 +83,8 @@ func TestASpareTestsThePortThatNeedsNoHeaderAndIsNotOnLoopback(t *testing.T) {
 	nodes[0].Address, nodes[0].Claims.Services[0].Endpoints = "192.0.2.1", []*v1.Endpoint{
 		{Host: "127.0.0.1", Port: 1}, {Host: "192.0.2.1", Port: 2, ProxyProtocol: v1.ProxyProtocol_PROXY_PROTOCOL_V2}, {Host: "192.0.2.1", Port: 3},
 	}
-	rule := New(Cluster{Nodes: nodes})
-	if got := rule.WatchedPorts("1"); len(got) != 1 || got[0].GetEndpoint().GetPort() != 3 || len(rule.WatchedPorts("0")) > 0 {
+	chosen := ChooseWitnesses(nodes)
+	if got := chosen.Ports["1"]; len(got) != 1 || got[0].GetEndpoint().GetPort() != 3 || len(chosen.Ports["0"]) > 0 {
 		t.Error(got)
 	}
 }

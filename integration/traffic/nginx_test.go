@@ -147,10 +147,10 @@ func TestNginxIsNotReloadedAgainForANodeThatKeepsFailing(t *testing.T) {
 	flap := func() {
 		fix := flapping.loseStore(t)
 		becomes("sick")
-		time.Sleep(2 * time.Second)
+		time.Sleep(2 * time.Second) // the renderer gets time for a reload that may not come
 		fix()
 		becomes("ready")
-		time.Sleep(2 * time.Second)
+		time.Sleep(2 * time.Second) // the renderer gets time for a reload that may not come
 	}
 
 	for range 3 {

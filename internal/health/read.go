@@ -92,7 +92,7 @@ func readSteady(s subject) reading {
 		return reading{}
 	}
 	return failure(diagnosis.Text{
-		Cause: "it has failed or hung three times or more in a short time",
+		Cause: "three or more failures or hangs came in a short time",
 		Fix:   "find the cause in `roster event list` and in the daemon's log; after a repair, run `roster node retry`",
 	})
 }

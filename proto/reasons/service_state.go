@@ -50,7 +50,7 @@ var tests = map[string]test{
 	"listens":     {"port", "it accepts no connections", "it is unknown whether it listens"},
 	"answers":     {"probe", "its probe fails", "its probe has no result"},
 	"works":       {"check", "its check fails", "its check has no result"},
-	"steady":      {"history", "it keeps failing", "it is unknown whether it keeps failing"},
+	"steady":      {"history", "it fails again and again", "it is unknown whether it fails again and again"},
 	"idle-check":  {"check", "its check fails while its daemon is stopped", "its check has no result while its daemon is stopped"},
 	"space":       {"disk space", "its store has no space for new mail", "the free space of its store is unknown"},
 	"certificate": {"certificate", "clients refuse its certificate", "its certificate is unknown"},

@@ -49,7 +49,7 @@ func (h *Hub) concerned(before, after *fsm.State) (all []*sessionEntry) {
 	var witnesses []string
 	for _, n := range changed {
 		if health.IsSilent(n) && !health.IsSilent(before.Node(n.GetId())) {
-			witnesses = append(witnesses, h.cfg.Backends.Recent(after).Witnesses(n.GetId())...)
+			witnesses = append(witnesses, h.cfg.Backends.Witnesses(after).Of[n.GetId()]...)
 		}
 	}
 	h.mu.Lock()

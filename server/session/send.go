@@ -109,7 +109,7 @@ func (c *agentSession) watchChanged(all *common) bool {
 	isSame := func(a, b *v1.WatchedPort) bool {
 		return a.GetNode() == b.GetNode() && a.GetSilent() == b.GetSilent() && a.GetEndpoint() == b.GetEndpoint()
 	}
-	return !c.sentWatch || !slices.EqualFunc(c.watched, c.hub.cfg.Backends.Recent(all.state).WatchedPorts(c.node), isSame)
+	return !c.sentWatch || !slices.EqualFunc(c.watched, c.hub.cfg.Backends.Witnesses(all.state).Ports[c.node], isSame)
 }
 
 // reportAfterReturn writes the last heartbeat again when a node is no longer down. That change marks its
@@ -172,7 +172,7 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)
 	if c.watchChanged(all) {
-		c.watched, c.sentWatch = rule.WatchedPorts(c.node), true
+		c.watched, c.sentWatch = c.hub.cfg.Backends.Witnesses(all.state).Ports[c.node], true
 		c.acked.Watch = &v1.PortWatch{Ports: c.watched}
 	}
 	for _, a := range n.GetAssignments() {

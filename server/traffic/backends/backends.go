@@ -9,6 +9,7 @@ import (
 
 	"roster/fsm"
 	"roster/fsm/planner"
+	"roster/fsm/traffic"
 	"roster/fsm/whatif"
 	v1 "roster/proto/roster/v1"
 	"roster/server/moment"
@@ -37,6 +38,9 @@ type Source struct {
 	revision uint64
 	// delayed means that a topology has extended until.
 	delayed bool
+	// witnesses are those among the nodes of witnessesFor.
+	witnesses    traffic.Witnesses
+	witnessesFor *whatif.Traffic
 }
 
 // Rule returns the rule for a state.
@@ -44,6 +48,17 @@ func (s *Source) Rule(state *fsm.State) *whatif.Traffic { return s.get(state, fa
 
 // Recent is like Rule, but in a large cluster it may return that of a slightly older state.
 func (s *Source) Recent(state *fsm.State) *whatif.Traffic { return s.get(state, true) }
+
+// Witnesses returns which agents test which ports, for the state of Recent. Callers must not change the result.
+func (s *Source) Witnesses(state *fsm.State) traffic.Witnesses {
+	rule := s.Recent(state)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.witnessesFor != rule {
+		s.witnesses, s.witnessesFor = traffic.ChooseWitnesses(rule.Nodes), rule
+	}
+	return s.witnesses
+}
 
 func (s *Source) get(state *fsm.State, mayLag bool) *whatif.Traffic {
 	s.mu.Lock()
