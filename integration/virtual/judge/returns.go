@@ -29,7 +29,7 @@ func (c *checker) noteRelapses() {
 			if c.now.Sub(r.failedAt) > returnsWithin || !h.Heard || h.LosesChecks || i.Wants != Serving || !c.peersAreFit(node, service) {
 				r.count = 0
 			}
-			fails := !i.Fit || i.WrongCheck
+			fails := !i.Fit || i.WrongCheck || i.Wants == Serving && (i.State == Dead || i.State == Silent)
 			if fails && !r.fails {
 				r.count, r.ever = r.count+1, r.ever+1
 			}
