@@ -68,7 +68,11 @@ func (t *sources) isBack(id string) bool {
 }
 
 // portTests says which silent nodes keep or lose their clients because of what other nodes find at their ports.
+// That matters only for DNS, since balancers have their own checks.
 func (t *sources) portTests(ids []string) (all []*v1.Reason) {
+	if t.f.traffic.Topology.GetDns() == nil {
+		return nil
+	}
 	having := func(reach health.Reach, getsClients bool) []string {
 		return slice.Filter(ids, func(id string) bool {
 			n := t.in.State.Node(id)
