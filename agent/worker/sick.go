@@ -58,7 +58,7 @@ func (w *Worker) sickStanding(s *service) (is decide.Standing, ends bool) {
 // endSickShare ends one round's share of the sessions, unless the check or probe passes again.
 //
 // Sessions that may still work end slowly, and with a goodbye. For example, a daemon at its limit of logins fails
-// its probe, and recovers when some have left. A daemon that answers nobody gains nothing from either.
+// its probe, and recovers when some have left. If the daemon answers no client, all end at once.
 func (w *Worker) endSickShare(ctx context.Context, s *service, r *v1.ServiceReport, ender *sessions.Ender, ordered time.Time) error {
 	view, endpoints := w.sessionView(), w.endpointsOf(s, r.GetPid())
 	count, err := view.Remote(endpoints, int(r.GetSessions()))

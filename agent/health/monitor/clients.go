@@ -106,7 +106,7 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 	return balancer.Answer{State: balancer.Down}
 }
 
-// orderedWeight returns the weight in the last acknowledgement. Without a leader, nobody would end a lowered one.
+// orderedWeight returns the weight in the last acknowledgement. Only a leader ends a lowered weight.
 // So the weight by capacity replaces it then, unless the service still has a fault that may be its reason.
 func (s *Service) orderedWeight() uint32 {
 	normal := s.m.ack.GetNormalWeights()[s.name()]

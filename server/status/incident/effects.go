@@ -48,7 +48,7 @@ func besides(worst *v1.Reason, all []*v1.Reason) (others []*v1.Reason) {
 	return others
 }
 
-// isHarm reports whether an effect is worth a word beside a worse one. A doubt about no service is not.
+// isHarm reports whether an effect is listed beside a worse one. An unknown effect must name a service.
 func isHarm(effect *v1.Reason) bool {
 	if explain.Is(effect, reasons.EffectUnknown) {
 		return len(explain.Services(effect)) > 0
@@ -59,7 +59,7 @@ func isHarm(effect *v1.Reason) bool {
 // isTold reports whether one of some effects is at least as bad as another one, and for the same users.
 func isTold(effect *v1.Reason, told []*v1.Reason) bool {
 	return slices.ContainsFunc(told, func(by *v1.Reason) bool {
-		// During a doubt, all clients may have failed.
+		// While the effect was unknown, all clients may have failed.
 		mayBeWorse := explain.Is(effect, reasons.EffectUnknown) && explain.Is(by, reasons.EffectMayFail)
 		if explain.Harm(by) < explain.Harm(effect) || mayBeWorse {
 			return false
