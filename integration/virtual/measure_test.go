@@ -38,28 +38,26 @@ func losses(m judge.Measure) string {
 	fmt.Fprintln(table)
 	must(table.Flush())
 	f := figuresOf(m)
-	fmt.Fprintf(&text, "%.1f of %.1f failed client-seconds were avoidable, and %.1f (%.2f %%) were late; %d cut sessions, %d given up, %d moves\n",
-		f.Avoidable, f.Failed, f.Late, f.LatePercent, m.CutSessions, m.GivenUp, m.Moves)
+	fmt.Fprintf(&text, "%.1f of %.1f failed client-seconds were avoidable, and %.1f were late\n", f.Avoidable, f.Failed, f.Late)
+	fmt.Fprintf(&text, "%d cut sessions, %d given up, %d moves; %d of %d stand-ins served no client\n",
+		m.CutSessions, m.GivenUp, m.Moves, m.UnusedStandIns, m.StandIns)
 	return text.String()
 }
 
 // figures is a measure with its sums, in client-seconds.
 type figures struct {
-	Failed      float64 `json:"failed"`
-	Avoidable   float64 `json:"avoidable"`
-	InTime      float64 `json:"in_time"`
-	Late        float64 `json:"late"`
-	OutOfReach  float64 `json:"out_of_reach"`
-	LatePercent float64 `json:"late_percent"`
+	Failed     float64 `json:"failed"`
+	Avoidable  float64 `json:"avoidable"`
+	InTime     float64 `json:"in_time"`
+	Late       float64 `json:"late"`
+	OutOfReach float64 `json:"out_of_reach"`
 	judge.Measure
 }
 
 func figuresOf(m judge.Measure) figures {
 	f := figures{Measure: m, Failed: m.Sum(judge.Classes...).Seconds}
 	f.InTime, f.Late, f.OutOfReach = m.Sum(judge.InTime).Seconds, m.Sum(judge.Late).Seconds, m.Sum(judge.OutOfReach).Seconds
-	if f.Avoidable = f.InTime + f.Late + f.OutOfReach; f.Failed > 0 {
-		f.LatePercent = 100 * f.Late / f.Failed
-	}
+	f.Avoidable = f.InTime + f.Late + f.OutOfReach
 	return f
 }
 

@@ -122,6 +122,17 @@ func TestLoginsFailOnlyUntilAFenceCouldHaveEnded(t *testing.T) {
 	lost(true).breaks(t, "clients/logins/silent")
 }
 
+func TestAStandInIsUnusedUntilItServesAClient(t *testing.T) {
+	b := newBuilder().look(0, 0, nodes([]State{Sick, Closed, Closed}, "n1"))
+	for _, node := range []string{"n2", "n3"} {
+		b.at(1, Fact{Kind: Set, Node: node, Wants: map[string]Want{"imap": Serving}, StandIns: []string{"imap"}})
+	}
+	b.looks(2, 3, 0, nodes([]State{Sick, Works, Works}, "n2"))
+	if _, tally := Verdict(b.h); tally.Measure.StandIns != 2 || tally.Measure.UnusedStandIns != 1 {
+		t.Errorf("%+v", tally.Measure)
+	}
+}
+
 func TestMovesAndCutSessionsCountFromTheFirstStep(t *testing.T) {
 	b := newBuilder().look(0, 2, nil).serve("n1", "n2").set(20, "n1", 2, map[string]Want{"imap": Draining}).set(30, "n1", 3, nothing)
 	b.at(30, Fact{Kind: Cut, Node: "n1", Service: "imap", Sessions: 3})

@@ -89,6 +89,7 @@ func (c *checker) committed(sets []Fact) {
 	for _, f := range sets {
 		c.consent(f)
 		c.countMoves(f)
+		c.countStandIns(f)
 		c.standInsReachTheirStore(f)
 		for service := range c.wants[f.Node] {
 			c.instance(f.Node, service).stopping = true

@@ -124,6 +124,8 @@ type checker struct {
 	troubledAt map[string]time.Time
 	// manySilent is when the silent hosts alone were first enough for the present safe mode, or zero.
 	manySilent time.Time
+	// unusedStandIns has the stand-ins that have served no client yet.
+	unusedStandIns map[Start]bool
 	// periods has the beginning of each condition that held at the last observation.
 	periods, nextPeriods map[any]time.Time
 
@@ -149,6 +151,8 @@ func newChecker(h History) *checker {
 	times := func() map[string]time.Time { return map[string]time.Time{} }
 	return &checker{
 		h: h, tally: NewTally(), look: &Observation{}, before: &Observation{}, emptied: map[string]bool{}, troubledAt: times(),
+		unusedStandIns: map[Start]bool{},
+
 		excuseState: excuseState{lastHeld: map[situation]time.Time{}, lastUsed: map[Excuse]time.Time{}},
 		faultState:  faultState{faultAt: times(), showsAt: times(), heardAt: times()},
 		remedyState: remedyState{
@@ -230,6 +234,7 @@ func (c *checker) looked(look *Observation) {
 	c.incidents()
 	c.noteEmptiedStores()
 	c.noteWholeStores()
+	c.noteUsedStandIns()
 	c.sessions()
 	c.floors()
 	c.repair()

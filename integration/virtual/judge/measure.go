@@ -39,6 +39,9 @@ type Measure struct {
 	GivenUp int `json:"given_up"`
 	// Moves counts the starts and the drains that the leader has ordered.
 	Moves int `json:"moves"`
+	// StandIns counts the stand-ins among those starts, and UnusedStandIns those that served no client.
+	StandIns       int `json:"stand_ins"`
+	UnusedStandIns int `json:"unused_stand_ins"`
 }
 
 // Loss has the failed client-seconds of one class and cause.
@@ -55,6 +58,8 @@ func (m *Measure) Add(other Measure) {
 	m.CutSessions += other.CutSessions
 	m.GivenUp += other.GivenUp
 	m.Moves += other.Moves
+	m.StandIns += other.StandIns
+	m.UnusedStandIns += other.UnusedStandIns
 	for _, l := range other.Losses {
 		m.loss(l.Class, l.Cause).add(l)
 	}
@@ -117,6 +122,32 @@ func (c *checker) countMoves(set Fact) {
 	for service := range c.look.Hosts[set.Node].Services {
 		if (c.wants[set.Node][service] == Serving) != (set.Wants[service] == Serving) {
 			c.tally.Measure.Moves++
+		}
+	}
+}
+
+// countStandIns counts the stand-ins that a set starts. Each counts as unused until it gets a client. Tasks have
+// no clients, so they are left out.
+func (c *checker) countStandIns(set Fact) {
+	for _, service := range set.StandIns {
+		hasClients := slices.ContainsFunc(c.look.Attempts, func(a Attempt) bool { return a.Service == service })
+		if c.measures() && hasClients && c.wants[set.Node][service] == Nothing {
+			c.tally.Measure.StandIns++
+			c.tally.Measure.UnusedStandIns++
+			c.unusedStandIns[Start{set.Node, service}] = true
+		}
+	}
+}
+
+// noteUsedStandIns finds the stand-ins that serve their first client.
+func (c *checker) noteUsedStandIns() {
+	for _, a := range c.look.Attempts {
+		for _, node := range a.Targets {
+			key := Start{node, a.Service}
+			if c.unusedStandIns[key] && c.look.Hosts[node].Services[a.Service].State == Works {
+				delete(c.unusedStandIns, key)
+				c.tally.Measure.UnusedStandIns--
+			}
 		}
 	}
 }
