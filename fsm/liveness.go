@@ -54,11 +54,20 @@ func (d *draft) setNodeState(c *storev1.NodeStateChange, result *storev1.Result)
 	case before.GetState() != c.GetState():
 		d.changeNodeState(before, c, kind)
 		result.Changed = true
+	case d.missesHeartbeats(c) && !before.GetMissedHeartbeats():
+		after := node.Copy(before)
+		after.MissedHeartbeats = true
+		d.putNode(before, after)
+		result.Changed = true
 	}
 	if d.since(schema.Second) && c.GetState() == v1.NodeState_NODE_STATE_SUSPECT && d.closePorts(d.nodes.get(c.GetId()), c.GetClosedServices()) {
 		result.Changed = true
 	}
 	return nil
+}
+
+func (d *draft) missesHeartbeats(c *storev1.NodeStateChange) bool {
+	return d.since(schema.Sixth) && c.GetReason().GetCode() == reasons.HeartbeatsMissed
 }
 
 // portClosed is the detail of a report that closePorts has replaced.
@@ -94,7 +103,7 @@ func (d *draft) changeNodeState(before *v1.Node, c *storev1.NodeStateChange, kin
 		d.markUp(after)
 	}
 	after.State, after.StateChangeTime = c.GetState(), d.env.GetTime()
-	after.MissedHeartbeats = d.since(schema.Sixth) && c.GetReason().GetCode() == reasons.HeartbeatsMissed
+	after.MissedHeartbeats = d.missesHeartbeats(c)
 	why := boundReason(c.GetReason())
 	if mail := node.Stranded(after); mail != nil && d.since(schema.Second) {
 		why = reasons.With(mail, why)

@@ -55,6 +55,18 @@ func (p Peers) Reach(n *v1.Node, service string) Reach {
 	return p.reach[serviceOn{n.GetId(), service}]
 }
 
+// StillAnswers reports whether other nodes reach a silent one at some port, and miss it at none.
+func (p Peers) StillAnswers(n *v1.Node) (answers bool) {
+	for _, a := range n.GetAssignments() {
+		found := p.Reach(n, a.GetService())
+		if found == Unreached {
+			return false
+		}
+		answers = answers || found == Reached
+	}
+	return answers
+}
+
 // StillServes reports whether a service on a node that is down was ready and steady at its last report, and still
 // answers. A drain cannot reach such a node, so its order is enough to take the clients away.
 func (p Peers) StillServes(n *v1.Node, service string) bool {

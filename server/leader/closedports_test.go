@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/integration/rig/fixture"
+	"roster/internal/node"
 	peerv1 "roster/proto/roster/peer/v1"
 	v1 "roster/proto/roster/v1"
 )
@@ -43,7 +44,7 @@ func TestAFloorIsRepairedBeforeNodesWithClosedPortsAreDown(t *testing.T) {
 	})
 }
 
-func TestClosedPortsMoveNothingIfTheAgentIsBackOrManyNodesAreLost(t *testing.T) {
+func TestClosedPortsAreIgnoredIfTheAgentIsBackOrManyNodesAreLost(t *testing.T) {
 	inWorld(t, spare, func(w *world) {
 		w.closePorts("imap", w.serving("imap")...)
 		w.quiet("their agents are connected", 5*time.Second)
@@ -51,7 +52,12 @@ func TestClosedPortsMoveNothingIfTheAgentIsBackOrManyNodesAreLost(t *testing.T) 
 		imap := w.serving("imap")
 		w.killWithAgent(append(w.serving("jmap"), imap...)...)
 		w.closePorts("imap", imap...)
-		w.quiet("their loss would begin safe mode", 5*time.Second)
+		w.run(5 * time.Second)
+		for _, id := range imap {
+			if node.Report(w.Machine.State().Node(id), "imap").GetPortClosed() {
+				t.Errorf("the loss of these nodes would begin safe mode, and yet the port of %s counts as closed", id)
+			}
+		}
 		w.must("safe mode begins", time.Minute, func() bool { return w.Machine.State().SafeMode() != nil })
 	})
 }

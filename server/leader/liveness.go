@@ -246,7 +246,8 @@ func (l *Liveness) Transitions(nodes []*v1.Node, down time.Duration, now time.Ti
 	var changes []*storev1.NodeStateChange
 	for _, n := range nodes {
 		state, reason := l.stateOf(n, down, now)
-		if state != n.GetState() {
+		staysAway := reason.GetCode() == reasons.HeartbeatsMissed && !n.GetMissedHeartbeats() // its session may have broken first
+		if state != n.GetState() || staysAway {
 			changes = append(changes, &storev1.NodeStateChange{Id: n.GetId(), Instance: n.GetInstance(), State: state, Reason: reason})
 		}
 	}
@@ -295,10 +296,10 @@ func (l *Liveness) stateOf(n *v1.Node, down time.Duration, now time.Time) (v1.No
 	switch {
 	case silent >= down:
 		return v1.NodeState_NODE_STATE_DOWN, reasons.New(reasons.NotHeardFor, "duration", reasons.Duration(silent.Round(time.Millisecond)))
-	case broken:
-		return v1.NodeState_NODE_STATE_SUSPECT, reasons.New(reasons.SessionBroke)
 	case silent > 2*l.heartbeat:
 		return v1.NodeState_NODE_STATE_SUSPECT, reasons.New(reasons.HeartbeatsMissed, "duration", reasons.Duration(silent.Round(time.Millisecond)))
+	case broken:
+		return v1.NodeState_NODE_STATE_SUSPECT, reasons.New(reasons.SessionBroke)
 	case !heard:
 		return was, nil
 	default:

@@ -3,10 +3,12 @@ package leader
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"roster/fsm"
 	"roster/fsm/safemode"
+	"roster/fsm/schema"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/reasons"
@@ -25,7 +27,7 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *Liveness) {
 	}
 	state := l.cfg.Machine.State()
 	nodes := l.doubtful(state, liveness, now)
-	changes := liveness.Transitions(nodes, l.downAfter(state), now)
+	changes := withoutHarmlessAbsences(state, liveness.Transitions(nodes, l.downAfter(state), now))
 	var safeMode *storev1.SafeModeChange
 	// Safe mode begins only with a node that is silent or fails a check.
 	silent, active := liveness.Silent(nodes, now), state.SafeMode() != nil
@@ -50,6 +52,16 @@ func (l *Loop) updateNodeStates(ctx context.Context, liveness *Liveness) {
 		}
 	}
 	l.logSafeMode(state.SafeMode(), safeMode)
+}
+
+// withoutHarmlessAbsences leaves out the news that an agent whose session broke now misses its heartbeats too, if
+// its node still answers. That news may start a stand-in, which a slow restart of an agent does not need.
+func withoutHarmlessAbsences(state *fsm.State, changes []*storev1.NodeStateChange) []*storev1.NodeStateChange {
+	peers := sync.OnceValue(func() health.Peers { return health.Count(state.Nodes()) })
+	return slices.DeleteFunc(changes, func(c *storev1.NodeStateChange) bool {
+		n := state.Node(c.GetId())
+		return c.GetState() == n.GetState() && (state.Cluster().GetSchema() < schema.Sixth || peers().StillAnswers(n))
+	})
 }
 
 func (l *Loop) doubtful(state *fsm.State, liveness *Liveness, now time.Time) []*v1.Node {
