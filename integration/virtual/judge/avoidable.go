@@ -68,6 +68,7 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		i := host.Services[h.Service]
 		return i.State == NeverWorked && i.StartsMute
 	}
+	failsItsCheck := func(_ string, host Host) bool { return host.Services[h.Service].WrongCheck }
 	switch {
 	case c.hasReturned(h):
 		return "fault-returns/" + string(a.Path)
@@ -75,6 +76,8 @@ func (c *checker) signatureOf(a Attempt, h harmed, r remedy, cause string) strin
 		return "no-start/beside-a-mute-start"
 	case r.needsStart:
 		return cause
+	case h.kind == overloaded && c.relapses[Start{r.node, h.Service}].count >= knownAfter-1 && !c.anyHost(h.Client, failsItsCheck):
+		return "overload/unseen-beside-an-unsteady-node"
 	case h.kind == overloaded:
 		return "overload/beside-a-closed-node"
 	case h.kind == failingNode:

@@ -93,7 +93,7 @@ var Excuses = map[Excuse]struct {
 	// Roster cannot know better, or cannot do better. While clients fail, status must show it.
 	MostFail:    {0, "while most nodes that accept clients fail their checks, and too few others could start"},
 	WrongCheck:  {0, "while the check of a node that works fails too, or its certificate has expired"},
-	UnknownLoad: {0, "while nodes are overloaded, although their pool has its size"},
+	UnknownLoad: {0, "while nodes are overloaded, although their pool has its size, or would be without a sick one"},
 	OpenMailbox: {arrives, "while a host may have mailboxes open, and no fence can or may end that"},
 	Unheard:     {arrives, "while an agent gets no word from the members"},
 	NoResult:    {arrives, "while the checks of a host end without a result"},

@@ -23,6 +23,8 @@ type remedyState struct {
 	// lastSeenWorking has the services that had been working for a while when their agent was last heard.
 	lastSeenWorking map[Start]bool
 	relapses        map[Start]relapse
+	// overloaded has the services whose check has ever failed although they were fit.
+	overloaded map[Start]bool
 	// safeModeBegan is zero without safe mode.
 	safeModeBegan time.Time
 }
@@ -35,6 +37,7 @@ func (c *checker) noteRemedies() {
 	for node, h := range c.look.Hosts {
 		for service := range h.Services {
 			key := Start{node, service}
+			c.overloaded[key] = c.overloaded[key] || h.Services[service].WrongCheck
 			if h.Heard {
 				c.lastSeenWorking[key] = c.look.ready(Client{Service: service}, node) && c.lasted(ready(key)) >= Excuses[Heartbeats].Limit
 			}
@@ -136,6 +139,7 @@ func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 		c.given(Unheard, h.kind == failedLogin && !host.Heard && host.Dovecot.Answers),
 		c.withinSafeModeMax().only(isSent && !host.Heard && h.Path.followsMembers() && !c.hasWitness(h.node)),
 		c.given(NoResult, i.sick() && host.LosesChecks),
+		c.peersLackRoom(h.Client).only(isSent && i.sick()),
 		c.given(OperatorHolds, isSent && host.Observes && h.Path == Gate),
 		c.given(AcceptedOutage, c.look.count(h.Client).working == 0 && (c.accepted(a) || c.anyHost(h.Client, mayBeAway))),
 		c.lacksHeader(h.Client).only(h.kind == noNode || host.serves(h.Client)),
@@ -144,6 +148,15 @@ func (c *checker) obstacleOf(a Attempt, h harmed) Excuse {
 		c.mayStillBeOpen(h.node).only(h.kind == failedLogin),
 		c.given(OpenMailbox, h.kind == failedLogin && c.anyHost(h.Client, unknown)),
 	)
+}
+
+// peersLackRoom applies while the nodes that work could not carry all clients, and one of them has failed its check
+// under them. Closing a sick node would make that happen again, and nobody can tell how many clients it must keep.
+func (c *checker) peersLackRoom(client Client) ground {
+	wasOverloaded := func(node string, h Host) bool {
+		return h.Services[client.Service].Fit && c.overloaded[Start{node, client.Service}]
+	}
+	return c.given(UnknownLoad, c.look.lacksCapacity(client) > 0 && c.anyHost(client, wasOverloaded))
 }
 
 // hasWitness reports whether one of any four other hosts can tell that a silent one no longer answers. Its agent

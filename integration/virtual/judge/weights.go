@@ -48,7 +48,7 @@ func (c *checker) weightOfSick(a Attempt, node string) {
 	if tellsAlone {
 		cause = "unheard-and-sick/full-weight"
 	}
-	if !c.excused(ground{Notice, c.since(heavy{a.Client, node})}, c.members().only(h.Heard)) {
+	if !c.excused(ground{Notice, c.since(heavy{a.Client, node})}, c.members().only(h.Heard), c.peersLackRoom(a.Client).only(h.Heard)) {
 		c.breaks(RuleClients, cause, "%s: %s is sick, and has the weight %d", a.Client, node, a.Weights[node])
 	}
 }
