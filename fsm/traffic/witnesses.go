@@ -29,7 +29,7 @@ func ChooseWitnesses(nodes []*v1.Node) Witnesses {
 			canRun[claim.GetName()] = append(canRun[claim.GetName()], n)
 		}
 	}
-	all := Witnesses{Ports: map[string][]*v1.WatchedPort{}, Of: map[string][]string{}}
+	all, withResult := Witnesses{Ports: map[string][]*v1.WatchedPort{}, Of: map[string][]string{}}, witnessesWithResults(nodes)
 	for _, service := range services {
 		ring := canRun[service]
 		steps := stepsInRing(len(ring))
@@ -38,10 +38,35 @@ func ChooseWitnesses(nodes []*v1.Node) Witnesses {
 			if port == nil {
 				continue
 			}
+			var chosen []string
+			if port.GetSilent() {
+				chosen = withResult[testedPort{n.GetId(), service}] // a new witness could show nothing
+			}
 			for _, step := range steps {
-				witness := ring[(i+step)%len(ring)].GetId()
+				if witness := ring[(i+step)%len(ring)].GetId(); !slices.Contains(chosen, witness) {
+					chosen = append(chosen, witness)
+				}
+			}
+			for _, witness := range chosen {
 				all.Ports[witness] = append(all.Ports[witness], port)
 				all.Of[n.GetId()] = append(all.Of[n.GetId()], witness)
+			}
+		}
+	}
+	return all
+}
+
+type testedPort struct{ node, service string }
+
+// witnessesWithResults returns the nodes that report a test of each port. They stay its witnesses while its agent is
+// silent, also if nodes join or leave.
+func witnessesWithResults(nodes []*v1.Node) map[testedPort][]string {
+	all := map[testedPort][]string{}
+	for _, n := range nodes {
+		for _, r := range n.GetReports() {
+			for _, test := range r.GetPortTests() {
+				port := testedPort{test.GetNode(), r.GetService()}
+				all[port] = append(all[port], n.GetId())
 			}
 		}
 	}

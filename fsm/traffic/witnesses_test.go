@@ -62,6 +62,18 @@ func TestBalancersKeepAnUnreachedNodeForTheirOwnCheck(t *testing.T) {
 	}
 }
 
+func TestAWitnessWithAResultStaysOneWhileItsNodeIsSilent(t *testing.T) {
+	nodes := nodesOf(strings.Repeat("ready ", 20))
+	nodes[0].Claims.Services[0].Endpoints = []*v1.Endpoint{{Host: "mail.test", Port: 143}}
+	earlier := nodes[2] // it was the next node, before another one joined
+	earlier.Reports[0].PortTests = []*v1.PortTest{{Node: "0"}}
+	for state, want := range map[v1.NodeState]bool{v1.NodeState_NODE_STATE_DOWN: true, v1.NodeState_NODE_STATE_UP: false} {
+		if nodes[0].State = state; slices.Contains(ChooseWitnesses(nodes).Of["0"], earlier.GetId()) != want {
+			t.Errorf("%v: it is a witness: %t", state, !want)
+		}
+	}
+}
+
 func TestEachNodeHasUpToFourWitnessesAndTestsAsManyPorts(t *testing.T) {
 	for size := 1; size <= 40; size++ {
 		nodes := nodesOf(strings.Repeat("ready ", size))
