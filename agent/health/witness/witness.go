@@ -20,8 +20,10 @@ import (
 )
 
 const (
-	// answerWithin limits the test of a silent node.
+	// answerWithin limits the test of a silent node, beside the time of its slowest answer. While the node is heard,
+	// a test has greetsWithin, since a server may let a new client wait, as postscreen does.
 	answerWithin = 2 * time.Second
+	greetsWithin = 15 * time.Second
 	// silentEvery is the pause between two tests of a silent node.
 	silentEvery = 3 * time.Second
 	// heardEvery is the pause for a node that is heard. Each test leaves lines in the log of its daemon.
@@ -60,10 +62,15 @@ type serviceOn struct{ node, service string }
 type port struct {
 	*v1.WatchedPort
 	stop context.CancelFunc
-	// hasAnswered means that it has ever answered this agent, at this address.
-	hasAnswered bool
+	answers
 	// result is nil unless its node is silent, and a test has shown something.
 	result *v1.PortTest
+}
+
+// answers says whether a port has ever answered this agent at its present address, and how long that took at most.
+type answers struct {
+	hasAnswered bool
+	slowest     time.Duration
 }
 
 // New returns a witness that gives put all results for a service after each change. It starts nothing.
@@ -112,7 +119,9 @@ func (w *Witness) follow(ctx context.Context, list *v1.PortWatch, running *sync.
 		}
 		ctx, stop := context.WithCancel(ctx)
 		p := &port{WatchedPort: watched, stop: stop}
-		p.hasAnswered = old != nil && old.hasAnswered && proto.Equal(old.GetEndpoint(), watched.GetEndpoint())
+		if old != nil && proto.Equal(old.GetEndpoint(), watched.GetEndpoint()) {
+			p.answers = old.answers
+		}
 		w.ports[key] = p
 		running.Go(func() { w.watch(ctx, p) })
 	}
@@ -130,12 +139,13 @@ func (w *Witness) follow(ctx context.Context, list *v1.PortWatch, running *sync.
 // watch tests one port until ctx ends.
 func (w *Witness) watch(ctx context.Context, p *port) {
 	for tests := 1; ; tests++ {
-		answers := w.answers(ctx, p)
+		began := time.Now()
+		answers := w.testOnce(ctx, p)
 		if ctx.Err() != nil {
 			return
 		}
 		wait := pause.Doubled(silentEvery, heardEvery, tests)
-		if isKnown := w.record(p, answers); isKnown && p.GetSilent() {
+		if isKnown := w.record(p, answers, time.Since(began)); isKnown && p.GetSilent() {
 			wait = silentEvery
 		} else if isKnown {
 			wait = heardEvery
@@ -146,17 +156,23 @@ func (w *Witness) watch(ctx context.Context, p *port) {
 	}
 }
 
-func (w *Witness) answers(ctx context.Context, p *port) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+func (w *Witness) testOnce(ctx context.Context, p *port) bool {
+	limit := greetsWithin
+	if p.GetSilent() {
+		limit = answerWithin + p.slowest // only this goroutine changes it
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return w.test(ctx, p.GetEndpoint()) == nil
 }
 
 // record stores the result of a test, and reports whether the port has ever answered.
-func (w *Witness) record(p *port, answers bool) bool {
+func (w *Witness) record(p *port, answers bool, took time.Duration) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	p.hasAnswered = p.hasAnswered || answers
+	if answers {
+		p.hasAnswered, p.slowest = true, max(p.slowest, took)
+	}
 	isNews := p.result == nil || p.result.GetAnswers() != answers
 	if p.GetSilent() && p.hasAnswered && isNews {
 		p.result = &v1.PortTest{Node: p.GetNode(), Answers: answers}

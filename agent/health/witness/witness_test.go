@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,6 +23,8 @@ type site struct {
 	t       *testing.T
 	answers atomic.Bool
 	tests   atomic.Int64
+	// wait is the time before each answer.
+	wait time.Duration
 
 	mu      sync.Mutex
 	results []*v1.PortTest
@@ -31,7 +34,7 @@ func newSite(t *testing.T, answers bool) *site {
 	s := &site{t: t}
 	s.answers.Store(answers)
 	test := func(ctx context.Context, _ *v1.Endpoint) error {
-		if s.tests.Add(1); s.answers.Load() {
+		if s.tests.Add(1); s.answers.Load() && (s.wait == 0 || pause.For(ctx, s.wait)) {
 			return nil
 		}
 		<-ctx.Done()
@@ -84,6 +87,17 @@ func TestThePortOfASilentNodeIsReportedUntilItsAgentIsHeard(t *testing.T) {
 		s.wantAfter(silentEvery, "mail-1 true")
 		s.watch(143, false)
 		s.wantAfter(0, "")
+	})
+}
+
+func TestAPortThatLetsNewClientsWaitStillAnswers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		postscreen := newSite(t, true)
+		postscreen.wait = 6 * time.Second
+		postscreen.watch(25, false)
+		postscreen.wantAfter(time.Minute, "")
+		postscreen.watch(25, true)
+		postscreen.wantAfter(time.Minute, "mail-1 true")
 	})
 }
 
