@@ -24,6 +24,7 @@ const (
 	// Failures that are closer together have one cause. That load also takes so long to end.
 	loadArrives = 5 * time.Second
 	// loadMemory is how long failures under a peer's clients count after its recovery. Overloaded nodes fail in turn.
+	// A service that has carried those clients for so long does not fail because of them.
 	loadMemory = time.Minute
 )
 
@@ -57,15 +58,17 @@ func (h History) Began(at time.Time) History {
 		h.Own, h.Covered, h.Pause = 0, 0, 0
 	}
 	covers := at.Sub(h.CoveredAt).Abs() < loadArrives
+	failedLately := at.Sub(h.Ended) < loadMemory
+	carriedThem := !h.CoversSince.IsZero() && at.Sub(h.CoversSince) >= loadMemory && !failedLately
 	switch {
 	case h.Covered >= lacksRoomFrom && (!covers || h.Nodes <= h.TooFew): // its peers had their clients back
 		h.Own, h.Covered = h.Own+h.Covered+1, 0
-	case covers && h.Own < unsteadyFrom:
+	case covers && !carriedThem && h.Own < unsteadyFrom:
 		h.Covered, h.TooFew = h.Covered+1, h.Nodes
 	default:
 		h.Own++
 	}
-	h.Fails, h.MayBeShared = true, !covers
+	h.Fails, h.MayBeShared = true, !covers || carriedThem
 	return h
 }
 

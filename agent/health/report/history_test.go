@@ -60,6 +60,9 @@ func TestWhichFailuresMakeAServiceUnsteadyOrShowALackOfRoom(t *testing.T) {
 		"peer-fails 10s fails 10s fails 15m":                       steady,
 		"peer-fails 10s fails 10s fails peer-recovers 1m":          steady,
 		strings.Repeat("peer-fails 8s peer-recovers 1s fails ", 2): lacksRoom,
+		// It has carried the clients of its peer for a long time. Only failures in quick succession show an overload.
+		"peer-fails 1h all-fail 5m all-fail 5m all-fail":   steady,
+		"peer-fails 1h all-fail 10s all-fail 10s all-fail": lacksRoom,
 		// It fails although its peer has clients again, or at the same time as that peer.
 		"peer-fails 10s fails 10s fails 10s fails":                       unsteady,
 		"peer-fails 10s all-fail 10s all-fail 10s all-fail 10s all-fail": unsteady,
