@@ -154,6 +154,8 @@ type Check struct {
 	slow    slowChecks
 	// fastest is the shortest time in which the check has passed, or 0.
 	fastest time.Duration
+	// failedAt is when it last failed.
+	failedAt time.Time
 }
 
 // New returns a check for a daemon with these services.
@@ -333,6 +335,23 @@ func (c *Check) recordResult(began time.Time, err error) time.Duration {
 	defer c.mu.Unlock()
 	c.state = state
 	signal(c.changed)
+	return c.pauseAfter(status, now)
+}
+
+const (
+	// A fault that has ended may return, and be shorter than the interval. So for watchfulFor the check runs three
+	// times as often, but with no shorter pauses than shortestPause.
+	watchfulFor   = 2 * time.Minute
+	shortestPause = 2 * time.Second
+)
+
+func (c *Check) pauseAfter(status Status, now time.Time) time.Duration {
+	if status == Fails {
+		c.failedAt = now
+	}
+	if status == Works && now.Sub(c.failedAt) < watchfulFor {
+		return max(c.cfg.Interval/3, min(c.cfg.Interval, shortestPause))
+	}
 	return c.cfg.Interval
 }
 

@@ -118,6 +118,21 @@ func TestASingleFailureIsCheckedAgain(t *testing.T) {
 	})
 }
 
+func TestAFailureThatReturnsSoonIsFoundSooner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const interval = 9 * time.Second
+		d := &daemon{}
+		c := run(t, check.Config{Func: d.check, Interval: interval})
+		expect(t, c, 0, check.Works)
+		d.says(check.ErrUnhealthy)
+		expect(t, c, interval+time.Second, check.Fails)
+		d.says(nil)
+		expect(t, c, interval, check.Works)
+		d.says(check.ErrUnhealthy)
+		expect(t, c, interval/3+time.Second, check.Fails)
+	})
+}
+
 func TestASingleCheckWithoutAResultIsRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked atomic.Int32
