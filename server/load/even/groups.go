@@ -175,6 +175,9 @@ func (c *cluster) hold(name string, nodes []*v1.Node) *v1.Reason {
 		if !health.Working(n, name) && !c.isGivenUp(n, a) {
 			return reasons.New(reasons.PeerNotReady, "service", name, "node", n.GetId())
 		}
+		if health.Working(n, name) && health.IsUnsteady(n, name) {
+			return health.KeepsFailing(n, name)
+		}
 	}
 	return cmp.Or(c.contradiction(nodes), c.laggingBalancer())
 }
