@@ -125,9 +125,8 @@ func (t *sources) standInsFor(l *loss, all []standIn) *v1.Reason {
 		if r.GetCode() != reasons.StandInServes || !slices.ContainsFunc(one.replaced(r), l.has) {
 			continue
 		}
-		starting = starting || !one.ready
 		if !l.has(one.node.GetId()) && !hasSickService(one.node) { // otherwise a loss says that it fails
-			nodes = append(nodes, one.node.GetId())
+			nodes, starting = append(nodes, one.node.GetId()), starting || !one.ready
 		}
 	}
 	if len(nodes) == 0 {

@@ -74,6 +74,18 @@ func TestAStandInThatAFloorNeedsIsNotLeftOver(t *testing.T) {
 	})
 }
 
+func TestAStandInForAnUnsteadyNodeIsNotLeftOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, "stalwart", "{name: mail, pools: [{name: mailbox, services: [imap], count: 2}]}")
+		s.reportAgain("mail-1", func(r *storev1.ReportNode) { r.Reports[0].Unsteady = true })
+		advance(t, s.Log)
+		isLeftOver := func(r *v1.Reason) bool { return r.GetCode() == reasons.StandInLeftOver }
+		if len(s.Events("assignment.stand_in")) == 0 || slices.ContainsFunc(s.allReasons(), isLeftOver) {
+			t.Error(s.allReasons())
+		}
+	})
+}
+
 func TestASuspectNodeWithAClosedPortIsOneFinding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, "stalwart", floorOfTwo)

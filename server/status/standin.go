@@ -140,7 +140,7 @@ func (f *facts) findGaps() *gaps {
 			if a.GetStandIn() || pool == "" {
 				continue
 			}
-			if at := (poolService{pool, a.GetService()}); health.Lost(n, a.GetService(), f.policy, f.now) {
+			if at := (poolService{pool, a.GetService()}); f.mayNeedStandIn(n, a.GetService()) {
 				f.gaps.slots[at] = append(f.gaps.slots[at], n)
 			}
 			if lately && !slices.Contains(f.gaps.back[pool], n) {
@@ -149,6 +149,11 @@ func (f *facts) findGaps() *gaps {
 		}
 	}
 	return f.gaps
+}
+
+// mayNeedStandIn reports whether a service on a node is lost, or has a fault for which a stand-in may start earlier.
+func (f *facts) mayNeedStandIn(n *v1.Node, service string) bool {
+	return health.Lost(n, service, f.policy, f.now) || health.MayHaveFailed(n, service) || health.IsUnsteady(n, service)
 }
 
 func (f *facts) cameBackLately(n *v1.Node) bool {
