@@ -52,10 +52,10 @@ func (w *world) settle(zero time.Time) {
 		}
 	}
 	awaitSettled()
-	w.awaitFairShares()
 	wasSettled := w.settled(countsFrom)
+	w.awaitFairShares()
 	w.readIncidents(zero)
-	// Reading takes seconds, in which a pool may begin to shrink. That must end within the same limit.
+	// Those take seconds, in which a pool may begin to shrink. That must end within the same limit.
 	if wasSettled && !w.settled(countsFrom) {
 		awaitSettled()
 	}

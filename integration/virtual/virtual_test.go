@@ -142,7 +142,7 @@ func playSchedules(t *testing.T, f family) {
 }
 
 func newCampaign(t *testing.T, f family) *campaign {
-	c := &campaign{family: f, known: knownFaults(t), began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
+	c := &campaign{family: f, began: time.Now(), met: map[story.Pair]bool{}, faults: map[string]*finding{}, progress: os.Stdout, tally: judge.NewTally()}
 	c.failFast = flag.Lookup("test.failfast").Value.String() == "true"
 	c.only = strings.Fields(os.Getenv("ROSTER_ONLY"))
 	c.figuresFile = os.Getenv("ROSTER_FIGURES")
@@ -155,6 +155,9 @@ func newCampaign(t *testing.T, f family) *campaign {
 		first, count = uint64(c.began.Unix())*1000, 1<<62
 	}
 	c.seed, c.left = number(t, "ROSTER_SEED", first), number(t, "ROSTER_SCHEDULES", count)
+	if isGate := c.seed == 1 && c.left == f.fixed; !isGate { // in the gate, a known signature could hide a new fault
+		c.known = knownFaults(t)
+	}
 	return c
 }
 

@@ -156,7 +156,8 @@ func newChecker(h History) *checker {
 		excuseState: excuseState{lastHeld: map[situation]time.Time{}, lastUsed: map[Excuse]time.Time{}},
 		faultState:  faultState{faultAt: times(), showsAt: times(), heardAt: times()},
 		remedyState: remedyState{
-			tries: map[Start]try{}, lastSeenWorking: map[Start]bool{}, relapses: map[Start]relapse{}, overloaded: map[Start]bool{},
+			tries: map[Start]try{}, lastSeenWorking: map[Start]bool{}, relapses: map[Start]relapse{},
+			overloaded: map[Start]bool{}, hadAnotherHost: map[string]bool{},
 		},
 		floorState: floorState{
 			instances: map[Start]*serviceState{}, wants: map[string]map[string]Want{}, inForce: map[Part]int{},

@@ -25,6 +25,8 @@ type remedyState struct {
 	relapses        map[Start]relapse
 	// overloaded has the services whose check has ever failed although they were fit.
 	overloaded map[Start]bool
+	// hadAnotherHost has the nodes whose host was replaced.
+	hadAnotherHost map[string]bool
 	// safeModeBegan is zero without safe mode.
 	safeModeBegan time.Time
 }
@@ -183,7 +185,7 @@ func (c *checker) withinSafeModeMax() ground {
 // mayStillBeOpen applies while nobody can be sure that a host has closed the mailboxes of its users.
 func (c *checker) mayStillBeOpen(node string) ground {
 	h := c.look.Hosts[node]
-	if h.Heard {
+	if oldHostMayRun := c.hadAnotherHost[node] && !h.Dovecot.HasFence; h.Heard && !oldHostMayRun {
 		return c.given(OpenMailbox, h.Services["imap"].StoreHangs || h.Services["imap"].Hangs) // its processes cannot end
 	}
 	hasMember := slices.ContainsFunc(c.look.Members, func(m Member) bool { return m.Host == node && m.Works })

@@ -39,5 +39,5 @@ func (c *checker) acts(f Fact) {
 
 func (c *checker) wiped(f Fact) {
 	delete(c.held, f.Node)
-	c.replaced = append(c.replaced, f.Node)
+	c.replaced, c.hadAnotherHost[f.Node] = append(c.replaced, f.Node), true
 }
