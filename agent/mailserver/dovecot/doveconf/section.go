@@ -12,14 +12,16 @@ type Section struct {
 // Parse reads the usual output of doveconf.
 func Parse(text string) *Section {
 	open := []*Section{{Values: map[string]string{}}}
-	for line := range strings.Lines(text) {
+	for text != "" {
+		var line string
+		line, text, _ = strings.Cut(text, "\n")
 		line = strings.TrimSpace(line)
 		inner := open[len(open)-1]
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
 		if key, value, isSetting := strings.Cut(line, " ="); isSetting {
-			inner.Values[key] = unquoted(value)
+			inner.Values[key], text = readValue(value, text)
 		} else if title, opens := strings.CutSuffix(line, " {"); opens {
 			kind, name, _ := strings.Cut(title, " ")
 			s := &Section{Kind: kind, Name: unquoted(name), Values: map[string]string{}}
@@ -29,6 +31,24 @@ func Parse(text string) *Section {
 		}
 	}
 	return open[0]
+}
+
+// readValue returns a value that begins in one line, and the text after its last line. After `<<EOD`, it has the
+// following lines, up to one with that word.
+func readValue(first, after string) (value, rest string) {
+	marker, hasLines := strings.CutPrefix(strings.TrimSpace(first), "<<")
+	if !hasLines {
+		return unquoted(first), after
+	}
+	var lines []string
+	for after != "" {
+		var line string
+		if line, after, _ = strings.Cut(after, "\n"); line == marker {
+			break
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(lines, "\n"), after
 }
 
 var escapes = strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\'`, `'`)
