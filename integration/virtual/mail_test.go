@@ -31,7 +31,7 @@ func (h *host) deliveryError() string {
 	case h.has(noSocket) && h.ID == "mail-2":
 		return "host 127.0.0.1[127.0.0.1] said: 451 4.5.0 Error in processing"
 	case h.has(noSocket):
-		return "connect to mail[private/lmtp]: No such file or directory"
+		return "connect to mail[private/filter]: No such file or directory"
 	case h.has(noReceiver):
 		return "connect to mx.example.net[192.0.2.1]:25: Connection refused"
 	case h.has(deferring):

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"roster/agent/watch/queue/mailflow"
 	"roster/integration/virtual/judge"
 	"roster/proto/pause"
 )
@@ -53,10 +54,23 @@ func (p postfix) Run(ctx context.Context, argv []string, input io.Reader, output
 	return err
 }
 
-// Delivered returns what an agent learns from its samples of queue files.
-func (p postfix) Delivered() (newest map[string]time.Time) {
-	p.d.h.w.locked(func() { newest = map[string]time.Time{"example.net": p.d.delivered} })
-	return newest
+// Deliveries returns what an agent learns from its samples of queue files. Each message passes a filter, and then
+// goes to the internet.
+func (p postfix) Deliveries() (sample mailflow.Deliveries) {
+	filter := mailflow.Route{Domain: "example.net", Way: mailflow.Way{Kind: mailflow.Filter, Name: "filter"}}
+	internet := mailflow.Route{Domain: "example.net", Way: mailflow.Way{Kind: mailflow.Outside, Name: "smtp"}}
+	p.d.h.w.locked(func() {
+		sample.Newest = map[mailflow.Route]time.Time{filter: p.d.delivered, internet: p.d.delivered}
+		next := internet
+		if p.d.h.has(noSocket) {
+			next = filter
+		}
+		sample.Waiting = map[string][]mailflow.Route{}
+		for _, m := range p.d.queue {
+			sample.Waiting[m.id] = []mailflow.Route{next}
+		}
+	})
+	return sample
 }
 
 func (d *mailDaemon) queueFolder() string {

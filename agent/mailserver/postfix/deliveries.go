@@ -15,7 +15,7 @@ import (
 	"roster/internal/thishost"
 )
 
-// deliverySampler implements queue.Sampler. It sees from whom Postfix accepts mail, and to which domains it
+// deliverySampler implements queue.Sampler. It sees from whom Postfix accepts mail, and on which ways it
 // delivers. Postfix has no counters, and a message usually leaves within milliseconds. So the sampler keeps some
 // new queue files open, and later lets postcat print their envelopes. It takes no lock on them, and must not know
 // their format. It is not safe for concurrent use.
@@ -28,7 +28,12 @@ type deliverySampler struct {
 	arrivals *arrivals
 	// unfinished has the files that were still in the queue at the last sample.
 	unfinished []queueFile
+	// waited is when a new message was last seen waiting.
+	waited time.Time
 }
+
+// waysMatterFor is how long a message that waits counts as new.
+const waysMatterFor = 10 * time.Minute
 
 // Sample implements queue.Sampler. It starts one process if messages have arrived, and otherwise none.
 func (s *deliverySampler) Sample(ctx context.Context) (d mailflow.Deliveries, err error) {
@@ -49,31 +54,40 @@ func (s *deliverySampler) Sample(ctx context.Context) (d mailflow.Deliveries, er
 		if f.hasLeft() {
 			due = append(due, f)
 		} else {
-			s.unfinished = append(s.unfinished, f)
+			s.unfinished, s.waited = append(s.unfinished, f), time.Now()
 		}
 	}
 	defer closeAll(due)
 	all, err := s.read(ctx, due)
-	d = deliveriesOf(all)
-	d.Pause, d.OwnAddresses = longestRateDelay(settings), thishost.Addresses()
 	services, _ := s.Conf.Services(ctx) // without them, mail from a filter before the queue is not counted
-	s.Intake.add(all, sitePolicy(settings, services, d.OwnAddresses))
+	here := site{main: settings, services: services, own: thishost.Addresses()}
+	s.Intake.add(all, sitePolicy(settings, services, here.own))
+
+	// The lookup of a way may ask a database. So there is none while all mail leaves at once.
+	routes := unknownRoutes
+	if time.Since(s.waited) < waysMatterFor && len(services) > 0 {
+		ctx, cancel := context.WithTimeout(ctx, waysWithin)
+		defer cancel()
+		routes = func(e queuedEnvelope, recipients []string) []mailflow.Route { return here.routes(ctx, e, recipients) }
+	}
+	d = deliveriesOf(all, routes)
+	d.Pause = longestRateDelay(settings)
 	return d, err
 }
 
-// deliveriesOf returns what some envelopes show. A content filter gives its message back, so that one has not left.
-func deliveriesOf(all []queuedEnvelope) mailflow.Deliveries {
-	d := mailflow.Deliveries{Newest: map[string]time.Time{}}
+// deliveriesOf returns what some envelopes show. routes returns the routes to some recipients of one.
+func deliveriesOf(all []queuedEnvelope, routes func(queuedEnvelope, []string) []mailflow.Route) mailflow.Deliveries {
+	d := mailflow.Deliveries{Newest: map[mailflow.Route]time.Time{}, Waiting: map[string][]mailflow.Route{}}
 	for _, e := range all {
-		if e.filtered {
-			if e.waits {
-				d.Filtered = append(d.Filtered, e.id)
+		for _, route := range routes(e, e.done) {
+			if e.arrival.After(d.Newest[route]) {
+				d.Newest[route] = e.arrival
 			}
-			continue
 		}
-		for _, domain := range e.done {
-			if e.arrival.After(d.Newest[domain]) {
-				d.Newest[domain] = e.arrival
+		for _, route := range routes(e, e.waiting) {
+			// A host that only receives mail sends nothing out but bounces, and the senders of spam are mostly dead.
+			if isBounce := e.sender == ""; !isBounce || route.Way.Kind != mailflow.Outside {
+				d.Waiting[e.id] = append(d.Waiting[e.id], route)
 			}
 		}
 	}

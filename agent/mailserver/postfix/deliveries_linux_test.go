@@ -2,32 +2,42 @@ package postfix
 
 import (
 	"errors"
-	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"testing"
 	"time"
 
 	"roster/agent/mailserver/postfix/postconf"
+	"roster/agent/watch/queue/mailflow"
 )
 
-func TestOnlyAFinishedRecipientWithoutAFilterIsADelivery(t *testing.T) {
-	const text = `done_recipient: a@Far.test
+func TestASampleHasTheRoutesOfDeliveredAndOfWaitingMail(t *testing.T) {
+	const text = `sender: s@lab.test
+done_recipient: a@Far.test
 recipient: b@dead.test
 *** MESSAGE FILE END one ***
-done_recipient: c@filtered.test
+done_recipient: c@lab.test
 content_filter: smtp:[127.0.0.1]:10024
 *** MESSAGE FILE END two ***
 content_filter: smtp:[127.0.0.1]:10024
-recipient: d@filtered.test
+recipient: d@lab.test
 *** MESSAGE FILE END three ***
+sender: 
+recipient: spammer@dead.test
+*** MESSAGE FILE END bounce ***
 `
-	at := time.Unix(1, 0)
-	files := map[string]queueFile{"one": {id: "1", arrival: at}, "two": {id: "2", arrival: at}, "three": {id: "3", arrival: at}}
-	got := deliveriesOf(parseEnvelopes(text, files))
-	if !maps.Equal(got.Newest, map[string]time.Time{"far.test": at}) || !slices.Equal(got.Filtered, []string{"3"}) {
+	at, files := time.Unix(1, 0), map[string]queueFile{}
+	for _, id := range []string{"one", "two", "three", "bounce"} {
+		files[id] = queueFile{id: id, arrival: at}
+	}
+	filter := mailflow.Route{Domain: "lab.test", Way: mailflow.Way{Kind: mailflow.Filter, Name: "smtp:[127.0.0.1]:10024"}}
+	want := mailflow.Deliveries{
+		Newest:  map[mailflow.Route]time.Time{{Domain: "far.test"}: at, filter: at},
+		Waiting: map[string][]mailflow.Route{"one": {{Domain: "dead.test"}}, "three": {filter}},
+	}
+	if got := deliveriesOf(parseEnvelopes(text, files), unknownRoutes); !reflect.DeepEqual(got, want) {
 		t.Error(got)
 	}
 }

@@ -4,19 +4,17 @@ import (
 	"net/netip"
 	"strings"
 	"time"
-
-	"roster/agent/watch/queue"
 )
 
 // queuedEnvelope is what postcat prints about a message.
 type queuedEnvelope struct {
 	id      string
 	arrival time.Time
-	// done has the domains of the recipients that are done. waits is true if there are others.
-	done  []string
-	waits bool
-	// filtered is true if its next hop is a content filter.
-	filtered bool
+	sender  string
+	// done has the recipients that are done, and waiting has the others.
+	done, waiting []string
+	// filter is set if its next hop is a content filter.
+	filter string
 	// client has handed it over. origin is the client that this one has named with XFORWARD, or the same.
 	// Both are zero for the mail of a local program.
 	client, origin netip.Addr
@@ -44,11 +42,13 @@ func (e *queuedEnvelope) add(line string) {
 	}
 	switch name {
 	case "done_recipient":
-		e.done = append(e.done, queue.Domain(value))
+		e.done = append(e.done, value)
 	case "recipient":
-		e.waits = true
+		e.waiting = append(e.waiting, value)
+	case "sender":
+		e.sender = value
 	case "content_filter":
-		e.filtered = true
+		e.filter = value
 	case "client_address":
 		e.client = parseClient(value)
 	case "log_client_address":

@@ -54,10 +54,10 @@ func (server) Remote(_ []*v1.Endpoint, reported int) (int, error)      { return 
 func (server) Mute([]*v1.Endpoint, time.Duration) bool                 { return true }
 func (server) CanReset() bool                                          { return false }
 
-// queueDriver also says, by domain, when the newest delivered message had arrived.
+// queueDriver also says which mail has left, and which waits.
 type queueDriver interface {
 	handover.Simulation
-	Delivered() map[string]time.Time
+	Deliveries() mailflow.Deliveries
 }
 
 // withQueue runs the real handover against the driver.
@@ -69,7 +69,7 @@ func (s withQueue) Queue(c queue.Config) queue.Config {
 }
 
 func (s withQueue) Sample(context.Context) (mailflow.Deliveries, error) {
-	return mailflow.Deliveries{Newest: s.driver.Delivered()}, nil
+	return s.driver.Deliveries(), nil
 }
 
 func (withQueue) StopSampling() {}

@@ -90,11 +90,11 @@ const (
 	MailStallKind_MAIL_STALL_KIND_NOT_PICKED_UP MailStallKind = 1
 	// The daemon begins no delivery.
 	MailStallKind_MAIL_STALL_KIND_UNTRIED MailStallKind = 2
-	// Deliveries fail before they leave the host.
+	// Deliveries to a filter, or to the mailboxes, fail.
 	MailStallKind_MAIL_STALL_KIND_ON_HOST MailStallKind = 3
 	// Deliveries fail, although those of a peer succeed.
 	MailStallKind_MAIL_STALL_KIND_PEER_DELIVERS MailStallKind = 4
-	// Deliveries to several domains fail, and no other one succeeds.
+	// All deliveries on one way fail, such as those through a relay.
 	MailStallKind_MAIL_STALL_KIND_ALL_FAIL MailStallKind = 5
 )
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"roster/agent/host/hosttool"
+	"roster/agent/mailserver/postfix/resolver"
 )
 
 // lookupsLast is how long the result of a lookup is used for further messages, at most.
@@ -26,7 +27,7 @@ func newDeliveryReader(p Postfix) deliveryReader {
 
 // read returns the deliveries of a message, without the lookups for what may differ. hops has the
 // resolver's answer for each recipient. The error is a *Stay if Postfix cannot tell.
-func (r deliveryReader) read(ctx context.Context, e envelope, hops []resolved, allow allowed) (deliveries, error) {
+func (r deliveryReader) read(ctx context.Context, e envelope, hops []resolver.Hop, allow allowed) (deliveries, error) {
 	all := deliveries{Transports: make(map[string]transport)}
 	master, err := r.postfix.Conf.Services(ctx)
 	if err != nil {
@@ -37,20 +38,20 @@ func (r deliveryReader) read(ctx context.Context, e envelope, hops []resolved, a
 		return all, err
 	}
 	for i, hop := range hops {
-		service := master.Find(hop.transport, "unix")
+		service := master.Find(hop.Transport, "unix")
 		values, err := r.postfix.Conf.Of(ctx, service)
 		if err != nil {
 			return all, err
 		}
 		c := client{service, values}
-		if _, known := all.Transports[hop.transport]; !known {
+		if _, known := all.Transports[hop.Transport]; !known {
 			t := c.transport(written, r.postfix.Conf.Folder())
 			if t.Contents, err = r.contents(ctx, c, t.Chosen); err != nil {
 				return all, err
 			}
-			all.Transports[hop.transport] = t
+			all.Transports[hop.Transport] = t
 		}
-		d := delivery{Transport: hop.transport}
+		d := delivery{Transport: hop.Transport}
 		if c.connects() {
 			if d, err = r.readOne(ctx, c, e.Sender, e.Recipients[i], hop, allow); err != nil {
 				return all, cmp.Or(ctx.Err(), err)
@@ -62,8 +63,8 @@ func (r deliveryReader) read(ctx context.Context, e envelope, hops []resolved, a
 }
 
 // readOne returns the delivery to a recipient by SMTP or LMTP.
-func (r deliveryReader) readOne(ctx context.Context, c client, sender string, to recipient, hop resolved, allow allowed) (d delivery, err error) {
-	d = delivery{Transport: hop.transport, NextHop: strings.ToLower(hop.nexthop)}
+func (r deliveryReader) readOne(ctx context.Context, c client, sender string, to recipient, hop resolver.Hop, allow allowed) (d delivery, err error) {
+	d = delivery{Transport: hop.Transport, NextHop: strings.ToLower(hop.NextHop)}
 	hosts := wordsOf(d.NextHop + " " + c.setting("fallback_relay"))
 	if !allow.TLS {
 		if c.setting("tls_per_site") != "" { // its keys include the names of MX hosts

@@ -21,6 +21,7 @@ import (
 	"roster/agent/daemon/command"
 	"roster/agent/host/hosttool"
 	"roster/agent/mailserver/postfix/postconf"
+	"roster/agent/mailserver/postfix/resolver"
 	"roster/integration/rig/await"
 	"roster/integration/rig/require"
 	"roster/proto/hostport"
@@ -208,7 +209,7 @@ func deliveriesWith(ctx context.Context, dir, main, hop string, e envelope, allo
 	if err != nil {
 		return deliveries{}, err
 	}
-	return newDeliveryReader(p).read(ctx, e, []resolved{{transport: "smtp", nexthop: cmp.Or(hop, values["relayhost"], "eu.far.test")}}, allow)
+	return newDeliveryReader(p).read(ctx, e, []resolver.Hop{{Transport: "smtp", NextHop: cmp.Or(hop, values["relayhost"], "eu.far.test")}}, allow)
 }
 
 // difference has two files main.cf, a next hop, and the cause for which a message stays.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"roster/agent/mailserver/postfix/postconf"
+	"roster/agent/mailserver/postfix/resolver"
 )
 
 // queueFile is the output of `postcat -e` of Postfix 3.7.
@@ -81,21 +82,25 @@ func TestAMessageStaysIfItsEnvelopeWouldChange(t *testing.T) {
 	}
 }
 
+func hop(transport, nexthop string, flags int) resolver.Hop {
+	return resolver.Hop{Transport: transport, NextHop: nexthop, Flags: flags}
+}
+
 func TestAMessageMovesOnlyIfItReachesTheSameMailbox(t *testing.T) {
 	const master = "smtp unix - - y - - smtp\nlmtp unix - - y - - lmtp\nlocal unix - n n - - local\nvirtual unix - n n - - virtual\n" +
 		"retry unix - - y - - error\nlda unix - n n - - pipe argv=/bin/lda\n"
 	const remote = 1 << 12
-	out, box := resolved{"smtp", "[a]:25", remote}, resolved{"virtual", "lab.test", classVirtual}
-	lmtp := func(nexthop string) resolved { return resolved{"lmtp", nexthop, classVirtual} }
-	account := resolved{"local", "mail-1", classLocal}
+	out, box := hop("smtp", "[a]:25", remote), hop("virtual", "lab.test", resolver.ClassVirtual)
+	lmtp := func(nexthop string) resolver.Hop { return hop("lmtp", nexthop, resolver.ClassVirtual) }
+	account := hop("local", "mail-1", resolver.ClassLocal)
 	for name, c := range map[string]struct {
-		from, to      resolved
+		from, to      resolver.Hop
 		main, address string
 		sameStore     bool
 		want          string
 	}{
-		"another relayhost":        {from: out, to: resolved{"smtp", "[b]:25", remote}},
-		"parked with retry":        {from: resolved{"retry", "later", remote}, to: out},
+		"another relayhost":        {from: out, to: hop("smtp", "[b]:25", remote)},
+		"parked with retry":        {from: hop("retry", "later", remote), to: out},
 		"the target's own domain":  {from: out, to: box, sameStore: true, want: Route},
 		"two disks":                {from: box, to: box, want: Mailbox},
 		"one store":                {from: box, to: box, sameStore: true},
@@ -105,11 +110,11 @@ func TestAMessageMovesOnlyIfItReachesTheSameMailbox(t *testing.T) {
 		"one mailbox server":       {from: lmtp("inet:192.0.2.1:24"), to: lmtp("inet:192.0.2.1:24")},
 		"two mailbox servers":      {from: lmtp("[192.0.2.1]"), to: lmtp("[192.0.2.2]"), want: Route},
 		"an account":               {from: account, to: account, sameStore: true, want: Mailbox},
-		"an account in the store":  {from: account, to: resolved{"local", "mail-2", classLocal}, main: "mailbox_transport = lmtp:unix:x", sameStore: true},
+		"an account in the store":  {from: account, to: hop("local", "mail-2", resolver.ClassLocal), main: "mailbox_transport = lmtp:unix:x", sameStore: true},
 		"localhost":                {from: account, to: account, main: "mailbox_transport = lmtp:unix:x", address: "root@localhost", sameStore: true, want: Mailbox},
-		"a program":                {from: resolved{"lda", "", remote}, to: resolved{"lda", "", remote}, sameStore: true, want: Mailbox},
-		"a program for a mailbox":  {from: resolved{"lda", "", classVirtual}, to: resolved{"lda", "", classVirtual}, sameStore: true},
-		"an alias before a filter": {from: resolved{"error", "", classAlias}, to: resolved{"error", "", classAlias}, want: Mailbox},
+		"a program":                {from: hop("lda", "", remote), to: hop("lda", "", remote), sameStore: true, want: Mailbox},
+		"a program for a mailbox":  {from: hop("lda", "", resolver.ClassVirtual), to: hop("lda", "", resolver.ClassVirtual), sameStore: true},
+		"an alias before a filter": {from: hop("error", "", resolver.ClassAlias), to: hop("error", "", resolver.ClassAlias), want: Mailbox},
 	} {
 		s := parseSettings(c.main, master)
 		onHost := func(nexthop string) bool { return mayBeThisHost(t.Context(), nexthop) }

@@ -1,19 +1,17 @@
 package handover
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"net"
 	"net/netip"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"roster/agent/daemon/sockets"
-	"roster/internal/diagnosis"
+	"roster/agent/mailserver/postfix/resolver"
+	"roster/internal/slice"
 )
 
 // A route says where the mail for one recipient ends up. Equal routes on two nodes lead to the same
@@ -30,38 +28,25 @@ const (
 	routeHost = "host"
 )
 
-// Bits in the answer of Postfix's resolver.
-const (
-	resolveFailed = 1 << 3
-	classLocal    = 1 << 8
-	classAlias    = 1 << 9
-	classVirtual  = 1 << 10
-)
-
-const resolveWithin = 20 * time.Second
-
-// resolved is the answer of Postfix's resolver for one address.
-type resolved struct {
-	transport, nexthop string
-	flags              int
-}
+// lookupWithin limits the search for the addresses of a next hop.
+const lookupWithin = 20 * time.Second
 
 // route returns the route of a resolved address. onHost reports whether a next hop is this host.
-func (s settings) route(address string, r resolved, onHost func(nexthop string) bool) string {
-	program, own := s.programs[r.transport], r.flags&(classLocal|classAlias|classVirtual) != 0
+func (s settings) route(address string, r resolver.Hop, onHost func(nexthop string) bool) string {
+	program, own := s.programs[r.Transport], r.IsOwnDomain()
 	sends := program == "smtp" || program == "lmtp"
 	switch label, _, _ := strings.Cut(domainOf(address), "."); {
 	case label == "localhost":
 		return routeHost
-	case !own && (program == "smtp" || r.transport == "retry"):
+	case !own && (program == "smtp" || r.Transport == "retry"):
 		return routeOut
-	case sends && !onHost(r.nexthop):
-		return routeServer + r.nexthop
+	case sends && !onHost(r.NextHop):
+		return routeServer + r.NextHop
 	case program == "local" && s.main["mailbox_transport"] != "":
 		return routeStore + s.main["mailbox_transport"]
 	// An alias that a content filter has yet to expand resolves to an error.
-	case sends, program == "virtual", r.flags&(classAlias|classVirtual) != 0 && program != "local":
-		return routeStore + program + ":" + r.nexthop
+	case sends, program == "virtual", r.Flags&(resolver.ClassAlias|resolver.ClassVirtual) != 0 && program != "local":
+		return routeStore + program + ":" + r.NextHop
 	}
 	return routeHost
 }
@@ -76,67 +61,25 @@ func mayBeThisHost(ctx context.Context, nexthop string) bool {
 		host = name
 	}
 	host = strings.TrimPrefix(strings.Trim(host, "[]"), "ipv6:")
-	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
+	ctx, cancel := context.WithTimeout(ctx, lookupWithin)
 	defer cancel()
 	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	return err != nil || slices.ContainsFunc(addresses, func(a netip.Addr) bool { return len(sockets.Addresses(a.Unmap().String())) > 0 })
 }
 
-// routes returns the route and the next hop of each recipient. It asks the resolver of the running
-// Postfix, as its queue manager does. No tool gives that answer, and only the resolver knows all tables.
-func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []string, hops []resolved, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("ask Postfix for the route of a message: %w", err)
+// routes returns the route and the next hop of each recipient.
+func (s settings) routes(ctx context.Context, dial dialFunc, e envelope) (all []string, hops []resolver.Hop, err error) {
+	addresses := slice.Map(e.Recipients, func(to recipient) string { return to.Address })
+	if hops, err = resolver.Resolve(ctx, dial, s.main, e.Sender, addresses); err == nil {
+		for i, hop := range hops {
+			all = append(all, s.route(addresses[i], hop, func(nexthop string) bool { return mayBeThisHost(ctx, nexthop) }))
 		}
-	}()
-	conn, err := dial(ctx, "unix", filepath.Join(s.main["queue_directory"], "private", s.main["rewrite_service_name"]))
+		err = ctx.Err() // a lookup that was ended gives a wrong route
+	}
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, fmt.Errorf("ask Postfix for the route of a message: %w", err)
 	}
-	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	answers := bufio.NewReader(conn)
-	for _, to := range e.Recipients {
-		_ = conn.SetDeadline(time.Now().Add(resolveWithin))
-		if _, err := fmt.Fprintf(conn, "request\x00resolve\x00sender\x00%s\x00address\x00%s\x00\x00", e.Sender, to.Address); err != nil {
-			return nil, nil, err
-		}
-		r, err := readResolved(answers)
-		if err != nil {
-			return nil, nil, err
-		}
-		hops = append(hops, r)
-		all = append(all, s.route(to.Address, r, func(nexthop string) bool { return mayBeThisHost(ctx, nexthop) }))
-	}
-	return all, hops, ctx.Err() // a lookup that was ended gives a wrong route
-}
-
-// readResolved reads names and values that each end with a zero byte, up to an empty name.
-func readResolved(from *bufio.Reader) (resolved, error) {
-	values := make(map[string]string)
-	for {
-		name, err := from.ReadString(0)
-		if err != nil {
-			return resolved{}, err
-		}
-		if name == "\x00" {
-			break
-		}
-		value, err := from.ReadString(0)
-		if err != nil {
-			return resolved{}, err
-		}
-		values[name[:len(name)-1]] = value[:len(value)-1] // of two values for flags, the last is that of the address
-	}
-	if values["protocol"] != "" {
-		return readResolved(from) // since Postfix 3.6, a greeting comes first
-	}
-	flags, err := strconv.Atoi(values["flags"])
-	if err != nil || flags&resolveFailed != 0 || values["transport"] == "" {
-		return resolved{}, diagnosis.Errorf("a lookup failed; fix: see the log of trivial-rewrite")
-	}
-	return resolved{values["transport"], values["nexthop"], flags}, nil
+	return all, hops, nil
 }
 
 // leavesSource returns why a message must not leave its node, whatever the target says, or nil.

@@ -1,8 +1,6 @@
 package mailflow
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -21,9 +19,9 @@ const (
 	// Failures are a stall once the first message has waited for stallsAfter, and until the last one has for endsAfter.
 	stallsAfter = 30 * time.Second
 	endsAfter   = 2 * time.Minute
-	// A stall for one domain needs this many messages in a row.
+	// A stall of one route, or of a way that the site owns, needs this many messages in a row.
 	failsAfter = 3
-	// All mail fails after this many messages in a row, for this many domains.
+	// Any way fails after this many messages in a row, for this many domains.
 	allMessages, allDomains = 5, 3
 	// mostFailing limits the domains in a report.
 	mostFailing = 3
@@ -54,7 +52,7 @@ func (h *History) stall(streaks []streak) *v1.MailStall {
 		if untried := s.at(inDaemon); h.lasts(untried, 1) {
 			return untried.stall(v1.MailStallKind_MAIL_STALL_KIND_UNTRIED, "")
 		}
-		if local := s.at(onHost); h.lasts(local, failsAfter) {
+		if local := s.onHost(); h.lasts(local, failsAfter) {
 			return local.stall(v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, "")
 		}
 		// A failure from before the peer's delivery shows only that the destination was down then.
@@ -64,31 +62,28 @@ func (h *History) stall(streaks []streak) *v1.MailStall {
 			return s.stall(v1.MailStallKind_MAIL_STALL_KIND_PEER_DELIVERS, q.peer)
 		}
 	}
-	return h.allFail(streaks)
+	for _, s := range h.streaksOfWays(streaks) {
+		if local := s.onHost(); h.lasts(local, failsAfter) {
+			return local.stall(v1.MailStallKind_MAIL_STALL_KIND_ON_HOST, "")
+		}
+		if h.wayFails(s) {
+			return s.stall(v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, "")
+		}
+	}
+	return nil
 }
 
-// allFail returns a stall if mail for several domains keeps arriving, and none leaves. The dead
-// addresses of one bulk sending arrive together.
-func (h *History) allFail(streaks []streak) *v1.MailStall {
-	var worked time.Time
-	for _, t := range h.reached {
-		if t.After(worked) {
-			worked = t
-		}
+// wayFails reports whether the streak of a way shows more than some dead domains. A relay must answer. On any
+// way, mail for several domains must not keep failing. The dead addresses of one bulk sending arrive together.
+func (h *History) wayFails(s streak) bool {
+	if s.way().Kind == Relay && h.lasts(s.at(onTheWay), failsAfter) {
+		return true
 	}
-	var all streak
-	domains := 0
-	for _, s := range streaks {
-		if s.last().After(worked) && !s.isOnPurpose() {
-			domains++
-			all = append(all, slice.Filter(s, func(f failure) bool { return f.arrival.After(worked) })...)
-		}
+	domains := map[string]bool{}
+	for _, f := range s {
+		domains[f.Domain] = true
 	}
-	slices.SortStableFunc(all, byArrival)
-	if domains < allDomains || !h.lasts(all, allMessages) || all.last().Sub(all.first()) < stallsAfter {
-		return nil
-	}
-	return all.stall(v1.MailStallKind_MAIL_STALL_KIND_ALL_FAIL, "")
+	return len(domains) >= allDomains && h.lasts(s, allMessages) && s.last().Sub(s.first()) >= stallsAfter
 }
 
 func (h *History) stands(stage Stage, limit time.Duration) bool {
@@ -118,48 +113,11 @@ func (h *History) answers(streaks []streak) (domains []string) {
 func failingDomains(streaks []streak) (domains []string) {
 	kept := slice.Filter(streaks, streak.isOnPurpose)
 	streaks = append(slices.DeleteFunc(slices.Clone(streaks), streak.isOnPurpose), kept...)
-	for _, s := range streaks[:min(len(streaks), mostFailing)] {
-		domains = append(domains, s.domain())
+	for _, s := range streaks {
+		if len(domains) < mostFailing && !slices.Contains(domains, s.domain()) {
+			domains = append(domains, s.domain())
+		}
 	}
 	slices.Sort(domains)
 	return domains
-}
-
-// streak has failures with no success after them, the oldest first.
-type streak []failure
-
-// streaks returns one streak for each domain, the longest first.
-func (h *History) streaks() []streak {
-	byDomain := map[string]streak{}
-	for _, f := range h.failures {
-		// Without samples, any number of messages may have left between two failures.
-		sampled := !h.sampledFrom.IsZero() && f.arrival.After(h.sampledFrom)
-		counts := sampled || f.place == inDaemon
-		if counts && f.arrival.After(h.reached[f.domain]) {
-			byDomain[f.domain] = append(byDomain[f.domain], f)
-		}
-	}
-	for _, s := range byDomain {
-		slices.SortStableFunc(s, byArrival)
-	}
-	return slices.SortedFunc(maps.Values(byDomain), func(a, b streak) int {
-		return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a.domain(), b.domain()))
-	})
-}
-
-func byArrival(a, b failure) int { return a.arrival.Compare(b.arrival) }
-
-func (s streak) domain() string   { return s[0].domain }
-func (s streak) first() time.Time { return s[0].arrival }
-func (s streak) last() time.Time  { return s[len(s)-1].arrival }
-
-func (s streak) isOnPurpose() bool { return s[len(s)-1].place == onPurpose }
-
-func (s streak) at(p place) streak {
-	return slice.Filter(s, func(f failure) bool { return f.place == p })
-}
-
-// stall quotes the oldest failure, since that changes least often.
-func (s streak) stall(kind v1.MailStallKind, peer string) *v1.MailStall {
-	return &v1.MailStall{Kind: kind, Domain: s.domain(), Error: s[0].text, Peer: peer}
 }

@@ -1,5 +1,5 @@
-// Package mailflow decides whether mail waits because of this node. It compares listings of a queue with
-// the deliveries of this node and of its peers. Only new mail counts: the error of an old deferred
+// Package mailflow decides whether mail waits because of this node. For each [Way], it compares listings of a queue
+// with the deliveries of this node and of its peers. Only new mail counts: the error of an old deferred
 // message says nothing about the present.
 //
 // The package is pure. It must not know how a queue is read. Begin reading at History.Judge.
@@ -7,7 +7,6 @@ package mailflow
 
 import (
 	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -37,14 +36,12 @@ type Message struct {
 
 // Deliveries is a sample of the mail that has left since the last sample.
 type Deliveries struct {
-	// Newest has, by domain, when the newest delivered message had arrived.
-	Newest map[string]time.Time
+	// Newest has, by route, when the newest delivered message had arrived.
+	Newest map[Route]time.Time
+	// Waiting has the routes of new messages that have not left yet, by id.
+	Waiting map[string][]Route
 	// Pause is the longest time for which the daemon waits between two deliveries on purpose.
 	Pause time.Duration
-	// Filtered has the ids of new messages that still wait for a content filter.
-	Filtered []string
-	// OwnAddresses are those of this host.
-	OwnAddresses []netip.Addr
 }
 
 // History is what the rule remembers of one queue.
@@ -52,9 +49,8 @@ type History struct {
 	// began is when the history began. sampledFrom is since when deliveries are seen, or zero.
 	began, sampledFrom time.Time
 	pause              time.Duration
-	ownAddresses       []netip.Addr
-	// filtered has, by id, when a message was seen waiting for a content filter.
-	filtered map[string]time.Time
+	// routes has the messages that were seen waiting, by id.
+	routes map[string]sampled
 
 	// The last listing: its time, its messages that are not deferred, and its new mail that has not left.
 	listed   time.Time
@@ -65,16 +61,24 @@ type History struct {
 	// tried is when the newest message arrived that the daemon has tried.
 	tried time.Time
 
-	// delivered has the samples. reached also has weaker signs that the way to a domain works.
-	delivered, reached map[string]time.Time
-	questions          map[string]question
+	// delivered has the samples, by domain. reached also has weaker signs that a route works.
+	delivered map[string]time.Time
+	reached   map[Route]time.Time
+	questions map[string]question
+}
+
+// sampled has the routes of a message, and when it was seen waiting.
+type sampled struct {
+	routes []Route
+	at     time.Time
 }
 
 // failure is a new message that has not reached a domain.
 type failure struct {
-	domain, text string
-	place        place
-	arrival      time.Time
+	Route
+	text    string
+	place   place
+	arrival time.Time
 }
 
 // question is a domain that fails here or on a peer.
@@ -88,7 +92,7 @@ type question struct {
 
 // New returns a history in which only mail counts that arrives from now on, or waits untried.
 func New(now time.Time) *History {
-	return &History{began: now, filtered: map[string]time.Time{}, delivered: map[string]time.Time{}, reached: map[string]time.Time{}}
+	return &History{began: now, routes: map[string]sampled{}, delivered: map[string]time.Time{}, reached: map[Route]time.Time{}}
 }
 
 // Sampled adds deliveries.
@@ -96,14 +100,24 @@ func (h *History) Sampled(now time.Time, d Deliveries) {
 	if h.sampledFrom.IsZero() {
 		h.sampledFrom = now
 	}
-	h.pause, h.ownAddresses = d.Pause, d.OwnAddresses
-	for _, id := range d.Filtered {
-		h.filtered[id] = now
+	h.pause = d.Pause
+	for id, routes := range d.Waiting {
+		h.routes[id] = sampled{routes, now}
 	}
-	for domain, arrival := range d.Newest {
+	for route, arrival := range d.Newest {
 		h.noteAttempt(now, arrival)
-		raise(h.delivered, domain, arrival)
-		raise(h.reached, domain, arrival)
+		h.noteReached(route, arrival)
+		if route.Way.Kind != Filter {
+			raise(h.delivered, route.Domain, arrival)
+		}
+	}
+}
+
+// noteReached notes a sign that a route works.
+func (h *History) noteReached(r Route, at time.Time) {
+	raise(h.reached, r, at)
+	if r.Way.Kind != Filter {
+		raise(h.reached, Route{Domain: r.Domain}, at)
 	}
 }
 
@@ -136,7 +150,7 @@ func (h *History) Heard(now time.Time, domains []*v1.FailingDomain) {
 func (h *History) Listed(now time.Time, all []Message) {
 	h.noteProgress(now, all)
 	h.listed, h.waiting, h.failures = now, map[string]Message{}, nil
-	unmoved, read := map[Stage]time.Time{}, places{own: slices.Concat(h.ownAddresses, h.filtersIn(all)), known: map[attempt]place{}}
+	unmoved, read := map[Stage]time.Time{}, places{}
 	for _, m := range all {
 		if m.Stage != Deferred {
 			h.waiting[m.ID] = m
@@ -155,32 +169,22 @@ func (h *History) Listed(now time.Time, all []Message) {
 		}
 	}
 	h.unmoved = unmoved
-	isOld := func(_ string, t time.Time) bool { return now.Sub(t) > newFor }
-	maps.DeleteFunc(h.delivered, isOld)
-	maps.DeleteFunc(h.reached, isOld)
-	maps.DeleteFunc(h.filtered, isOld)
+	maps.DeleteFunc(h.delivered, func(_ string, t time.Time) bool { return now.Sub(t) > newFor })
+	maps.DeleteFunc(h.reached, func(_ Route, t time.Time) bool { return now.Sub(t) > newFor })
+	maps.DeleteFunc(h.routes, func(id string, s sampled) bool {
+		_, mayLeave := h.waiting[id]
+		return now.Sub(s.at) > newFor && !mayLeave
+	})
 }
 
-// waitsForFilter is false for an id that Postfix has used again, after its first message has left.
-func (h *History) waitsForFilter(m Message) bool {
-	seen, filtered := h.filtered[m.ID]
-	return filtered && !seen.Before(m.Arrival)
-}
-
-// filtersIn returns the addresses of the content filters that have deferred mail. They tell which other
-// messages wait there, since the sample is late and has only some.
-func (h *History) filtersIn(all []Message) (addresses []netip.Addr) {
-	for _, m := range all {
-		if !h.waitsForFilter(m) {
-			continue
-		}
-		for _, text := range m.Errors {
-			if ip, found := addressIn(text); found && !slices.Contains(addresses, ip) {
-				addresses = append(addresses, ip)
-			}
-		}
+// routeOf returns the route of a message to one of its domains. Its way is unknown if no sample had the message.
+func (h *History) routeOf(m Message, domain string) Route {
+	seen := h.routes[m.ID]
+	i := slices.IndexFunc(seen.routes, func(r Route) bool { return r.Domain == domain })
+	if isReusedID := seen.at.Before(m.Arrival); i < 0 || isReusedID {
+		return Route{Domain: domain}
 	}
-	return addresses
+	return seen.routes[i]
 }
 
 // noteProgress compares a listing with the one before.
@@ -200,7 +204,7 @@ func (h *History) noteProgress(now time.Time, all []Message) {
 		// A listing can miss a message on its way to Active, so only one from there has surely left.
 		if !stays && was.Stage == Active {
 			for domain := range was.Errors {
-				raise(h.reached, domain, now)
+				h.noteReached(h.routeOf(was, domain), now)
 			}
 		}
 	}
@@ -218,16 +222,17 @@ func (h *History) noteFailures(now time.Time, m Message, read places) {
 		return
 	}
 	for domain, text := range m.Errors {
-		if where := read.of(attempt{text, h.waitsForFilter(m)}); where == atReceiver {
-			raise(h.reached, domain, m.Arrival)
+		route, where := h.routeOf(m, domain), read.of(text)
+		if where.showsThatWayWorks(route.Way) {
+			h.noteReached(route, m.Arrival)
 		} else {
-			h.failures = append(h.failures, failure{domain: domain, text: text, place: where, arrival: m.Arrival})
+			h.failures = append(h.failures, failure{Route: route, text: text, place: where, arrival: m.Arrival})
 		}
 	}
 }
 
-func raise(times map[string]time.Time, domain string, to time.Time) {
-	if to.After(times[domain]) {
-		times[domain] = to
+func raise[K comparable](times map[K]time.Time, key K, to time.Time) {
+	if to.After(times[key]) {
+		times[key] = to
 	}
 }

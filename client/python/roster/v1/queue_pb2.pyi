@@ -53,13 +53,13 @@ class _MailStallKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._
     """The daemon begins no delivery."""
 
     MAIL_STALL_KIND_ON_HOST: _MailStallKind.ValueType  # 3
-    """Deliveries fail before they leave the host."""
+    """Deliveries to a filter, or to the mailboxes, fail."""
 
     MAIL_STALL_KIND_PEER_DELIVERS: _MailStallKind.ValueType  # 4
     """Deliveries fail, although those of a peer succeed."""
 
     MAIL_STALL_KIND_ALL_FAIL: _MailStallKind.ValueType  # 5
-    """Deliveries to several domains fail, and no other one succeeds."""
+    """All deliveries on one way fail, such as those through a relay."""
 
 class MailStallKind(_MailStallKind, metaclass=_MailStallKindEnumTypeWrapper):
     """MailStallKind says what shows that the node is at fault."""
@@ -73,13 +73,13 @@ MAIL_STALL_KIND_UNTRIED: MailStallKind.ValueType  # 2
 """The daemon begins no delivery."""
 
 MAIL_STALL_KIND_ON_HOST: MailStallKind.ValueType  # 3
-"""Deliveries fail before they leave the host."""
+"""Deliveries to a filter, or to the mailboxes, fail."""
 
 MAIL_STALL_KIND_PEER_DELIVERS: MailStallKind.ValueType  # 4
 """Deliveries fail, although those of a peer succeed."""
 
 MAIL_STALL_KIND_ALL_FAIL: MailStallKind.ValueType  # 5
-"""Deliveries to several domains fail, and no other one succeeds."""
+"""All deliveries on one way fail, such as those through a relay."""
 
 global___MailStallKind = MailStallKind
 
