@@ -186,7 +186,10 @@ func (s *service) answersNow(ctx context.Context) bool {
 
 func (s *service) probeOnce(ctx context.Context, e *v1.Endpoint) error {
 	if s.host.Probe == nil {
-		return s.prober.Check(ctx, e)
+		if err := s.prober.Check(ctx, e); !s.envelope.Judges(err) {
+			return err
+		}
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probe.Timeout)
 	defer cancel()

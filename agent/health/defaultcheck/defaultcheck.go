@@ -18,7 +18,7 @@ import (
 // Check is the default check of a daemon.
 type Check struct {
 	Parts []checkpart.Part
-	// Envelopes has the checks of SMTP and LMTP, by service.
+	// Envelopes has the checks of SMTP and LMTP that run, by service.
 	Envelopes map[string]*envelope.Check
 }
 
@@ -64,5 +64,11 @@ func Of(d Daemon) Check {
 		}
 		offered = append(offered, part)
 	}
-	return Check{Parts: config.ChooseParts(d.Config, offered), Envelopes: envelopes}
+	parts := config.ChooseParts(d.Config, offered)
+	for _, p := range parts {
+		if p.Name == checkpart.Envelope && p.Try == nil {
+			delete(envelopes, p.Service)
+		}
+	}
+	return Check{Parts: parts, Envelopes: envelopes}
 }

@@ -26,8 +26,8 @@ const (
 	Interval = 7500 * time.Millisecond
 	// replacesProbeFor is how long the greetings of an attempt make a probe unnecessary.
 	replacesProbeFor = Interval + time.Second
-	// answerWithin limits all commands of a session. Postfix waits 10 s for a directory.
-	answerWithin = 12 * time.Second
+	// answerWithin limits all commands of a session. Postfix waits 10 s for a directory, and for each blocklist.
+	answerWithin = 25 * time.Second
 	// stallsAfter leaves time for postscreen, which lets a new client wait for 6 s.
 	stallsAfter = 7 * time.Second
 )
@@ -50,15 +50,17 @@ type Advice struct {
 	Hello string
 	// Recipient is an address for which the server asks its user database. It need not exist.
 	Recipient string
-	// CachesBySpelling means that the server ignores the case of a recipient, but may answer from a
+	// CachesBySpelling means that the server ignores the case of a recipient, but may repeat a failure from a
 	// cache if the spelling is the same.
 	CachesBySpelling bool
+	// ReportsRefusals means that the server sends its postmaster a message about each refusal.
+	ReportsRefusals bool
 	// Untried names the lookups that this recipient leaves out.
 	Untried string
 	// Forbidden says why no recipient may be named.
 	Forbidden error
 	// AsksSQL means that a recipient may make the server, or a daemon that it needs, ask an SQL server. The check
-	// then sends an envelope sparingly; see port.envelopeIsDue.
+	// then sends an envelope sparingly; see due.go.
 	AsksSQL bool
 	// Stamp changes with the server's config, and with each start of the server.
 	Stamp string
@@ -72,6 +74,8 @@ type Witness interface {
 	// LastStranger returns when it last took a message from a client that must pass all its policies, or zero.
 	// seen is false while the agent cannot see new messages.
 	LastStranger() (at time.Time, seen bool)
+	// LastServed returns when it last took a message from any other host, or zero.
+	LastServed(context.Context) time.Time
 }
 
 // Config describes the check of one service.
@@ -124,6 +128,10 @@ func (c *Check) ReplacesProbe() bool {
 	at := c.greeted.Load()
 	return at != nil && time.Since(*at) < replacesProbeFor
 }
+
+// Judges reports whether the error of a probe is a matter for this check. A server that greets with its own failure
+// listens and answers. That may be the failure of a filter that all nodes share. c may be nil.
+func (c *Check) Judges(err error) bool { return c != nil && greetsWithFailure(err) }
 
 func (c *Check) try(ctx context.Context, attempt checkpart.Attempt) error {
 	results := make([]result, len(c.ports))

@@ -83,6 +83,19 @@ func unchanged(*Config) {}
 
 const lookupFails, unknownUser, denied = "451 4.3.0 Temporary lookup failure", "550 5.1.1 User unknown", "554 5.7.1 Access denied"
 
+// closing is the greeting of Postfix 3.11 without its milter.
+const closing = "421 4.7.0 mx.example.org Server closing connection"
+
+func TestOnlyAGreetingWithTheServersFailureIsLeftToTheCheck(t *testing.T) {
+	for greeting, want := range map[string]bool{closing: true, "554 no service": false, "HTTP/1.1 400": false} {
+		checked, _ := newCheck(t, inbound, unchanged, replies{"greeting": greeting})
+		err := new(probe.Prober).Check(t.Context(), checked.ports[0].endpoint)
+		if err == nil || checked.Judges(err) != want || (*Check)(nil).Judges(err) {
+			t.Errorf("%s: %v", greeting, err)
+		}
+	}
+}
+
 func TestTheRepliesOfAllPortsDecide(t *testing.T) {
 	for name, c := range map[string]struct {
 		ports []replies
@@ -99,13 +112,14 @@ func TestTheRepliesOfAllPortsDecide(t *testing.T) {
 		"a login for the recipient": {[]replies{{"RCPT": denied}}, checkpart.ErrPartly},
 		"a login at one port":       {[]replies{{}, {"MAIL": denied}}, checkpart.ErrPartly},
 		"a fault behind a policy":   {[]replies{{ownAddress + " RCPT": denied, "RCPT": lookupFails}}, check.ErrUnhealthy},
+		"a dead milter":             {[]replies{{"greeting": closing}}, check.ErrUnhealthy},
 		"a limit of connections":    {[]replies{{"greeting": "421 4.7.0 too many connections"}}, checkpart.ErrNotTried},
 	} {
 		checked, _ := newCheck(t, inbound, unchanged, c.ports...)
 		if got := checked.Part().Try(t.Context(), checkpart.Attempt{}); !errors.Is(got, c.want) {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
-		if greets := c.ports[0]["greeting"] == ""; checked.ReplacesProbe() != greets {
+		if greets := cmp.Or(c.ports[0]["greeting"], closing) == closing; checked.ReplacesProbe() != greets {
 			t.Errorf("%s: it replaces the probe: %v", name, !greets)
 		}
 	}
@@ -142,7 +156,7 @@ func (cachesBySpelling) Envelope(context.Context, *v1.Endpoint) Advice {
 	return Advice{Recipient: "postmaster@example.org", CachesBySpelling: true}
 }
 
-func TestEveryRecipientVariesItsSpellingForAServerWithACache(t *testing.T) {
+func TestARecipientChangesItsSpellingOnlyAfterAFailure(t *testing.T) {
 	owned := checkpart.Attempt{Owns: func(name string) bool { return name == "roster-check-7@example.org" }}
 	for want, c := range map[string]struct {
 		configured string
@@ -152,16 +166,18 @@ func TestEveryRecipientVariesItsSpellingForAServerWithACache(t *testing.T) {
 		"roster-check-7@example.org": {attempt: owned},
 		"annabelle@example.org":      {configured: "annabelle@example.org"},
 	} {
-		checked, s := newCheck(t, inbound, func(cfg *Config) { cfg.Adviser, cfg.Recipient = cachesBySpelling{}, c.configured }, replies{})
-		for range 10 {
-			_ = checked.try(t.Context(), c.attempt)
-		}
-		s.mu.Lock()
-		named := slices.DeleteFunc(slices.Clone(s.heard), func(line string) bool { return !strings.Contains(line, "RCPT") })
-		s.mu.Unlock()
-		isOther := func(line string) bool { return !strings.EqualFold(line, ownAddress+" RCPT TO:<"+want+">") }
-		if len(slices.Compact(slices.Clone(named))) < 2 || slices.ContainsFunc(named, isOther) {
-			t.Errorf("for %s, it sent %q", want, named)
+		for reply, varies := range map[string]bool{"250 ok": false, unknownUser: false, lookupFails: true} {
+			checked, s := newCheck(t, inbound, func(cfg *Config) { cfg.Adviser, cfg.Recipient = cachesBySpelling{}, c.configured }, replies{"RCPT": reply})
+			for range 10 {
+				_ = checked.try(t.Context(), c.attempt)
+			}
+			s.mu.Lock()
+			named := slices.DeleteFunc(slices.Clone(s.heard), func(line string) bool { return !strings.Contains(line, "RCPT") })
+			s.mu.Unlock()
+			isOther := func(line string) bool { return !strings.EqualFold(line, ownAddress+" RCPT TO:<"+want+">") }
+			if (len(slices.Compact(slices.Clone(named))) > 1) != varies || slices.ContainsFunc(named, isOther) {
+				t.Errorf("for %s and %q, it sent %q", want, reply, named)
+			}
 		}
 	}
 }

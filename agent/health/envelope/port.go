@@ -40,6 +40,12 @@ type port struct {
 	whole result
 	began time.Time
 	stamp string
+	// failsSince is when that result became a failure, or zero.
+	failsSince time.Time
+	// lastClient is the Attempt.LastClient of the attempt before.
+	lastClient time.Time
+	// spelling is that of the last recipient.
+	spelling string
 	// refusals judges what the port tells the host's own address.
 	refusals refusals
 }
@@ -75,9 +81,9 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 	if to.Stamp != p.stamp {
 		p.first.Forget() // a wrong setting may have been corrected
 	}
-	if p.envelopeIsDue(to, attempt) {
+	if p.envelopeIsDue(ctx, to, attempt) {
 		p.began, p.stamp = time.Now(), to.Stamp
-		p.whole = p.fromEitherSource(ctx, to)
+		p.noteWhole(p.fromEitherSource(ctx, to))
 	} else if r := converse(ctx, p.source, p.endpoint, Advice{Hello: to.Hello, onlyGreets: true}); r.err != nil {
 		p.stamp = "" // the next attempt goes the whole way
 		return r
@@ -86,23 +92,6 @@ func (p *port) try(ctx context.Context, attempt checkpart.Attempt) result {
 		return p.whole
 	}
 	return p.besideRealMail(p.whole, attempt)
-}
-
-// envelopeIsDue reports whether a session names a sender and a recipient. Otherwise the last result stands. For a
-// milter, Postfix looks even the null sender up.
-//
-// An idle Postfix closes its connections to an SQL server, and so never notices a restart of that server.
-// If it does notice one, it refuses all mail for a minute. A lookup during the restart can also crash Dovecot.
-// So the check follows the clients, who have the same effects.
-func (p *port) envelopeIsDue(to Advice, attempt checkpart.Attempt) bool {
-	if !to.AsksSQL || attempt.LastClient == nil {
-		return true
-	}
-	service := p.cfg.Service.GetName()
-	followsClient := attempt.LastClient(service).After(p.began)
-	isUntried := !p.whole.greeted || to.Stamp != p.stamp
-	mayHaveRecovered := errors.Is(p.whole.err, check.ErrUnhealthy) && !attempt.FailsBeside(service, checkpart.Envelope)
-	return followsClient || isUntried || mayHaveRecovered
 }
 
 // fromEitherSource runs a session from the first source, and from the second one if that is needed.
@@ -154,6 +143,9 @@ func (p *port) besideRealMail(r result, attempt checkpart.Attempt) result {
 		p.until = time.Time{} // the next attempt sees a repair
 	}
 	switch {
+	case verdict == slow:
+		r.err = checkpart.Partly("port %d needs over %v for a recipient, but mail arrives; fix: look for a blocklist or a table that does not answer",
+			number, answerWithin)
 	case verdict == contradicted:
 		r.err = diagnosis.Errorf("port %d: %w: it tells the agent %q, but takes the mail of others; fix: read its log, or %s",
 			number, errInDoubt, own.reply, useRealAddress)
@@ -208,10 +200,23 @@ func (p *port) advice(ctx context.Context, attempt checkpart.Attempt) (a Advice)
 	if a.Forbidden == nil {
 		a.Recipient, a.Forbidden = attempt.OwnedName(cmp.Or(a.Recipient, defaultRecipient))
 	}
-	if local, domain, has := strings.Cut(a.Recipient, "@"); has && a.CachesBySpelling {
-		a.Recipient = mailclient.InRandomCase(local) + "@" + domain
+	if a.CachesBySpelling {
+		a.Recipient = p.spell(a.Recipient)
 	}
 	return a
+}
+
+// spell returns the spelling of a recipient. A server may ask another one about each new spelling. So there is a
+// new one only after a failure, which a cache would repeat.
+func (p *port) spell(recipient string) string {
+	local, domain, has := strings.Cut(recipient, "@")
+	if !has {
+		return recipient
+	}
+	if !strings.EqualFold(p.spelling, recipient) || !p.failsSince.IsZero() {
+		p.spelling = mailclient.InRandomCase(local) + "@" + domain
+	}
+	return p.spelling
 }
 
 // LogsAreWatched reports whether this host has one of the usual programs that read the mail log, and ban

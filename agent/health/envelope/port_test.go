@@ -9,6 +9,7 @@ import (
 
 	"roster/agent/health/check"
 	"roster/internal/health/checkpart"
+	"roster/internal/mail/smtpreply"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -22,6 +23,8 @@ type site struct {
 	// blind means that it is no Witness.
 	blind     bool
 	forbidden error
+	// reports means that it tells its postmaster of each refusal.
+	reports bool
 	// stamp is set for a server with SQL. away means that another part fails.
 	stamp            string
 	away             bool
@@ -47,8 +50,10 @@ func (s *site) restartAgent() {
 
 func (s *site) LastStranger() (time.Time, bool) { return s.stranger, true }
 
+func (s *site) LastServed(context.Context) time.Time { return s.stranger }
+
 func (s *site) Envelope(context.Context, *v1.Endpoint) Advice {
-	return Advice{Recipient: s.recipient, AsksSQL: s.stamp != "", Stamp: s.stamp, Forbidden: s.forbidden}
+	return Advice{Recipient: s.recipient, AsksSQL: s.stamp != "", Stamp: s.stamp, Forbidden: s.forbidden, ReportsRefusals: s.reports}
 }
 
 // expect runs one attempt against some replies.
@@ -61,6 +66,15 @@ func (s *site) expect(when string, all replies, want error) {
 	})
 	if !errors.Is(got, want) {
 		s.t.Errorf("%s: %v, want %v", when, got, want)
+	}
+}
+
+// sends is like expect. want says whether the attempt must send an envelope.
+func (s *site) sends(when string, all replies, result error, want bool) {
+	s.t.Helper()
+	before := s.count("MAIL")
+	if s.expect(when, all, result); (s.count("MAIL") > before) != want {
+		s.t.Errorf("%s: it sends an envelope: %t", when, !want)
 	}
 }
 
@@ -206,24 +220,62 @@ func TestWithoutAWitnessOnlyANewDeferralLeavesNoResult(t *testing.T) {
 
 func TestWithADatabaseAnEnvelopeOnlyFollowsAClientOrAChange(t *testing.T) {
 	s := newSite(t, func(s *site) { s.stamp = "first" })
-	names := func(when string, all replies, result error, want bool) {
-		t.Helper()
-		before := s.count("MAIL")
-		if s.expect(when, all, result); (s.count("MAIL") > before) != want {
-			t.Errorf("%s: it sends an envelope: %t", when, !want)
+	fails := replies{"RCPT": lookupFails}
+	s.sends("at first", replies{}, nil, true)
+	s.sends("on a quiet night", fails, nil, false)
+	s.stamp = "second"
+	s.sends("after a change", replies{}, nil, true)
+	s.client, s.away = time.Now(), true
+	s.sends("after a client", fails, check.ErrUnhealthy, true)
+	s.sends("while the database is away", fails, check.ErrUnhealthy, false)
+	s.away = false
+	s.sends("when it is back", replies{}, nil, true)
+	s.sends("with a lost auth server", replies{"EHLO": "close"}, check.ErrUnhealthy, false)
+	s.sends("with that server", replies{}, nil, true)
+	s.sends("in the next quiet night", replies{}, nil, false)
+}
+
+func TestARefusalThatTheServerReportsIsRepeatedOnlyAfterAClientInVain(t *testing.T) {
+	s := newSite(t, func(s *site) { s.service, s.reports = submission, true })
+	needsLogin := replies{"RCPT": denied}
+	s.sends("at first", needsLogin, checkpart.ErrPartly, true)
+	s.sends("without clients", needsLogin, checkpart.ErrPartly, false)
+	s.client, s.stranger = time.Now(), time.Now()
+	for range 2 {
+		s.sends("while mail arrives", needsLogin, checkpart.ErrPartly, false)
+	}
+	s.stranger = time.Time{}
+	s.sends("after a client without a message", replies{"RCPT": lookupFails}, check.ErrUnhealthy, true)
+	s.sends("after the repair", needsLogin, checkpart.ErrPartly, true)
+	s.sends("in the next quiet night", needsLogin, checkpart.ErrPartly, false)
+}
+
+func TestALongFailureIsRepeatedRarely(t *testing.T) {
+	s, fails := newSite(t, asUsual), replies{"RCPT": lookupFails}
+	for range 3 {
+		s.sends("at first", fails, check.ErrUnhealthy, true)
+	}
+	p := s.check.ports[0]
+	p.failsSince = time.Now().Add(-time.Hour)
+	s.sends("after an hour", fails, check.ErrUnhealthy, false)
+	p.began = p.began.Add(-longestPause)
+	s.sends("after the pause", replies{}, nil, true)
+	s.sends("after the repair", replies{}, nil, true)
+}
+
+func TestAServerThatAnswersLateIsOnlySlowWhileMailArrives(t *testing.T) {
+	var h refusals
+	began, late := time.Now(), result{greeted: true, meaning: smtpreply.ServerFails, isLate: true}
+	for _, step := range []struct {
+		now, message time.Duration
+		want         verdict
+	}{
+		{0, -time.Second, stands},
+		{time.Minute, time.Second, slow},
+		{time.Hour, time.Second, stands},
+	} {
+		if got := h.judge(late, realMail{last: began.Add(step.message), seen: true}, began.Add(step.now)); got != step.want {
+			t.Errorf("%+v: %v", step, got)
 		}
 	}
-	fails := replies{"RCPT": lookupFails}
-	names("at first", replies{}, nil, true)
-	names("on a quiet night", fails, nil, false)
-	s.stamp = "second"
-	names("after a change", replies{}, nil, true)
-	s.client, s.away = time.Now(), true
-	names("after a client", fails, check.ErrUnhealthy, true)
-	names("while the database is away", fails, check.ErrUnhealthy, false)
-	s.away = false
-	names("when it is back", replies{}, nil, true)
-	names("with a lost auth server", replies{"EHLO": "close"}, check.ErrUnhealthy, false)
-	names("with that server", replies{}, nil, true)
-	names("in the next quiet night", replies{}, nil, false)
 }

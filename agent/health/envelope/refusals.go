@@ -18,6 +18,8 @@ import (
 const (
 	// mailFlowsFor is how long after a message the next one is awaited. A busy host thus raises no alarm.
 	mailFlowsFor = 30 * time.Second
+	// slowMailFlowsFor is how long a message shows that a server is only slow.
+	slowMailFlowsFor = 10 * time.Minute
 	// cachesLast is how long a server may let a client pass that it has judged earlier, as postscreen does. During
 	// that time, a refusal becomes unsettled again if mostInVain attempts see new clients and no new message.
 	cachesLast = time.Hour
@@ -43,6 +45,8 @@ const (
 	unsettled
 	// contradicted: the server says that it fails, but has accepted a message since.
 	contradicted
+	// slow: the server has not answered in time, but has accepted a message since. Other servers wait for minutes.
+	slow
 )
 
 // answer is what a port has told the host's own address. It is stored as JSON.
@@ -83,8 +87,9 @@ type refusals struct {
 	record   string
 	saved    bool
 	// latest is the last answer, and since is when it was first given.
-	latest answer
-	since  time.Time
+	latest  answer
+	wasLate bool
+	since   time.Time
 	// onTrial is true if it was a new refusal of the caller.
 	onTrial bool
 	// before is the mail at the last attempt. inVain counts the attempts since the last message that had new clients.
@@ -105,14 +110,16 @@ func (h *refusals) judge(own result, mail realMail, now time.Time) verdict {
 	got := answer{Recipient: own.recipient, Refusal: smtpreply.Kind(own.reply), IsLocal: isLocal}
 	h.recall()
 	isNew := got.isNewRefusal(h.harmless)
-	if got != h.latest || h.since.IsZero() {
-		h.latest, h.since = got, now
+	if got != h.latest || own.isLate != h.wasLate || h.since.IsZero() {
+		h.latest, h.wasLate, h.since = got, own.isLate, now
 		h.onTrial = own.meaning == smtpreply.CallerRefused && isNew
 	}
 	h.countClients(mail)
 	mailCameSince := mail.last.After(h.since)
 	mailHasStopped := h.onTrial && now.Sub(h.since) < cachesLast && h.inVain >= mostInVain
 	switch {
+	case own.isLate && mailCameSince && now.Sub(mail.last) < slowMailFlowsFor:
+		return slow
 	case own.meaning == smtpreply.ServerFails && own.reply != "" && mailCameSince:
 		return contradicted
 	case !own.acceptsOrRefuses(), got.saysLess(h.harmless):

@@ -26,20 +26,24 @@ type result struct {
 	// reply and meaning are those of a refusal.
 	reply   string
 	meaning smtpreply.Meaning
+	// isLate means that the server has not answered a command in time.
+	isLate bool
 }
 
 const useRealAddress = "write a user's address as `recipient` under `check`"
 
 // converse runs one session.
 func converse(ctx context.Context, prober *probe.Prober, e *v1.Endpoint, to Advice) result {
-	ctx, cancel := context.WithTimeout(ctx, probe.PatientTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probe.PatientTimeout+answerWithin)
 	defer cancel()
+	limit := time.AfterFunc(probe.PatientTimeout, cancel)
+	defer limit.Stop()
 	s, err := prober.Open(ctx, e)
 	if err != nil {
-		return withoutGreeting(err)
+		return withoutGreeting(e, err)
 	}
 	defer s.Close()
-	defer time.AfterFunc(answerWithin, cancel).Stop()
+	limit.Reset(answerWithin)
 
 	hello := "EHLO "
 	if e.GetService() == lmtp {
@@ -76,18 +80,31 @@ func nameRecipient(s *probe.Session, e *v1.Endpoint, to Advice) result {
 }
 
 // withoutGreeting returns the result of a session that did not begin. The probe judges that, unless the
-// server has refused this caller.
-func withoutGreeting(err error) result {
+// server has answered.
+func withoutGreeting(e *v1.Endpoint, err error) result {
 	r := result{err: checkpart.NotTried("%v", err)}
 	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
 		r.reply, r.meaning = refusal.LastLine, smtpreply.Of(smtpreply.Greeting, refusal.LastLine)
 	}
+	if r.greeted = greetsWithFailure(err); r.greeted {
+		r.err = fmt.Errorf("%w: port %d greets with %q", check.ErrUnhealthy, e.GetPort(), r.reply)
+	}
 	return r
+}
+
+// greetsWithFailure reports whether a server has said that it is not available for any client now.
+func greetsWithFailure(err error) bool {
+	refusal, is := errors.AsType[*mailclient.Refusal](err)
+	if !is || refusal.Command != "" || !strings.HasPrefix(refusal.LastLine, "421") {
+		return false
+	}
+	return smtpreply.Of(smtpreply.Greeting, refusal.LastLine) == smtpreply.ServerFails
 }
 
 // judge returns the result of a session in which a command has failed.
 func judge(e *v1.Endpoint, step smtpreply.Step, err error) result {
 	r := result{greeted: true, meaning: smtpreply.ServerFails} // it is silent, or has closed the connection
+	r.isLate = errors.Is(err, probe.ErrTimeout)
 	if refusal, is := errors.AsType[*probe.AnswerError](err); is {
 		r.reply, r.meaning = refusal.Answer, smtpreply.Of(step, refusal.Answer)
 		err = fmt.Errorf("%s gets %q", refusal.Command, refusal.Answer)

@@ -36,7 +36,7 @@ func (e refused) Unwrap() []error { return []error{e.answer, e.refusal} }
 func fromClient(err error) error {
 	if refusal, is := errors.AsType[*mailclient.Refusal](err); is {
 		if refusal.Command == "" {
-			return unexpected(refusal.LastLine)
+			return refused{answer: unexpected(refusal.LastLine), refusal: refusal}
 		}
 		return &AnswerError{Command: refusal.Command, Answer: refusal.LastLine}
 	}

@@ -2,7 +2,6 @@ package postfix
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -19,8 +18,6 @@ import (
 // tablesWithin limits the search for a domain in lookup tables.
 const tablesWithin = 3 * time.Second
 
-var errVerifies = errors.New("with reject_unverified_recipient, Postfix would ask another server; to allow that, write `recipient` under `check`")
-
 // Envelope implements envelope.Adviser.
 func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	port, err := s.conf().At(ctx, e.GetHost(), e.GetPort())
@@ -30,10 +27,8 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, AsksSQL: s.asksSQL(port.Values)}
 	started := filepath.Join(port.Values["queue_directory"], "pid", "master.pid")
 	advice.Stamp = hosttool.Stamp(append(s.conf().Files(), started)...)
-	if verifiesRecipients(port.Values) {
-		advice.Forbidden = errVerifies
-		return advice
-	}
+	classes := port.Values.List("notify_classes")
+	advice.ReportsRefusals = slices.Contains(classes, "policy") || slices.Contains(classes, "bounce")
 	var asked, found bool
 	domain := localDomain(port.Values, func(domain, table string) bool {
 		asked, found = true, s.tableHas(ctx, port.Values, table, domain)
@@ -60,11 +55,6 @@ func (s *Server) LastStranger() (at time.Time, seen bool) {
 
 // LastServed implements mailserver.Witness.
 func (s *Server) LastServed(context.Context) time.Time { return s.intake.Accepted().FromClient }
-
-// verifiesRecipients reports whether a recipient makes Postfix call the next server.
-func verifiesRecipients(v postconf.Values) bool {
-	return hasRestriction(v, "reject_unverified_recipient")
-}
 
 // hasRestriction reports whether the name of a restriction contains a text.
 func hasRestriction(v postconf.Values, text string) bool {

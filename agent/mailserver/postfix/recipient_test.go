@@ -19,12 +19,3 @@ func TestTheRecipientIsInADomainWithUsers(t *testing.T) {
 		}
 	}
 }
-
-func TestNoRecipientMakesPostfixCallAnotherServer(t *testing.T) {
-	const verifies = "permit_mynetworks, reject_unverified_recipient"
-	if !verifiesRecipients(postconf.Values{"smtpd_relay_restrictions": verifies}) ||
-		!verifiesRecipients(postconf.Values{"smtpd_restriction_classes": "strict", "strict": verifies}) ||
-		verifiesRecipients(postconf.Values{"smtpd_relay_restrictions": "reject_unauth_destination"}) {
-		t.Error("a restriction is misread")
-	}
-}

@@ -36,6 +36,7 @@ var routingMaps = append([]string{"transport_maps", "local_recipient_maps"}, dom
 
 var (
 	sqlTable        = regexp.MustCompile(`\b(proxy:)?(mysql|pgsql):[^\s,{}]+`)
+	remoteTable     = regexp.MustCompile(`\b(proxy:)?(mysql|pgsql|ldap):[^\s,{}]+`)
 	proxiedSQLTable = regexp.MustCompile(`\bproxy:((mysql|pgsql):[^\s,{}]+)`)
 )
 
@@ -141,7 +142,7 @@ func addressTables(v postconf.Values) (lists []string) {
 		lists = append(lists, v[name])
 	}
 	for _, name := range routingMaps {
-		lists = append(lists, sqlTable.FindAllString(v[name], -1)...)
+		lists = append(lists, remoteTable.FindAllString(v[name], -1)...)
 	}
 	if hasRestriction(v, "sender_login_mismatch") {
 		lists = append(lists, v["smtpd_sender_login_maps"])
