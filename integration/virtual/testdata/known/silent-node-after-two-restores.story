@@ -1,5 +1,4 @@
-# After a restore, no agent has a result for the ports of a dead node. Safe mode keeps it in DNS, and so does a second
-# restore after its return.
+# Hosts die just after a restore, and one returns during a second restore. DNS names it before it serves.
 cluster imap smtp-inbound latency=20ms outside=yes round-trip=200 seed=1799530066168
 host mail-1 region=b store=a zone=b2
 host mail-2 region=b store=a zone=b1
