@@ -27,7 +27,7 @@ func (s *Server) Envelope(ctx context.Context, e *v1.Endpoint) envelope.Advice {
 	advice := envelope.Advice{Hello: port.Values["myhostname"], CachesBySpelling: true, AsksSQL: s.asksSQL(port.Values)}
 	started := filepath.Join(port.Values["queue_directory"], "pid", "master.pid")
 	advice.Stamp = hosttool.Stamp(append(s.conf().Files(), started)...)
-	classes := port.Values.List("notify_classes")
+	classes := port.List("notify_classes")
 	advice.ReportsRefusals = slices.Contains(classes, "policy") || slices.Contains(classes, "bounce")
 	var asked, found bool
 	domain := localDomain(port.Values, func(domain, table string) bool {

@@ -14,6 +14,7 @@ host mail-5 member=m2 region=c store=a zone=c2
 44s break-starts mail-1 mail-2 mail-4 mail-5 for=46s how=exit service=smtp-outbound
 47s hold-secondary for=32s
 48s apply t2
+expect cause INCIDENT_DRAIN
 breaks incidents/invented/all-fail
 breaks incidents/too-long/all-fail
 breaks status/overstated/all-fail

@@ -8,6 +8,7 @@ host mail-4 region=a store=a zone=a4
 host mail-5 region=a store=a zone=a5
 6s kill-agent mail-1 mail-2 for=1m56s
 25s kill-host mail-3 for=5m32s
+expect effect EFFECT_UNKNOWN
 breaks incidents/too-long/some-fail
 -- t1 --
 name: t1

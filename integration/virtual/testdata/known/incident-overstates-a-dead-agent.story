@@ -6,6 +6,7 @@ host mail-3 region=a store=a zone=a3
 7s kill-host mail-1 for=1m22s
 32s kill-agent mail-2 for=1m36s
 2m18s hang-store mail-1 mail-2 mail-3 for=2m19s
+expect cause NODE_DOWN
 breaks incidents/too-long/all-fail
 -- t1 --
 name: t1

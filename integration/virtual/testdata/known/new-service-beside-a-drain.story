@@ -20,6 +20,7 @@ host mail-4 region=b store=a zone=b1
 1m37s canary t3
 1m39s pause for=11s how=abort
 1m54s freeze mail-2 for=56s how=service service=imap
+expect cause INCIDENT_MAINTENANCE
 breaks status/overstated/all-fail
 -- t1 --
 name: t1

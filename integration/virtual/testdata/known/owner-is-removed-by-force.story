@@ -13,6 +13,7 @@ host mail-5 region=c store=a zone=c2
 44s remove mail-2 for=32s how=drained
 50s remove mail-4 for=28s how=force
 1m6s remove mail-1 for=21s how=force
+expect cause OLD_USER_HOST
 breaks clients/logins/closed
 -- t1 --
 name: t1

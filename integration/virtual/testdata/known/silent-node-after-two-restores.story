@@ -17,6 +17,7 @@ host mail-7 region=a store=a zone=a1
 39s kill-host mail-5 mail-7 for=15s
 48s fail-unseen mail-4 for=45s how=by-work
 1m3s restore after=12s
+expect cause NODE_UNCONFIRMED
 breaks clients/never-worked/dns
 -- t1 --
 name: t1

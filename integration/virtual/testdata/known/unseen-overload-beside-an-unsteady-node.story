@@ -7,6 +7,8 @@ host mail-3 region=a store=a zone=a3
 4s lose-store mail-2 for=12s
 22s lose-store mail-2 for=10s
 43s lose-store mail-2 for=15s
+1m30s lose-store mail-2 for=5s
+expect cause DAEMON_FAILS
 breaks clients/overload/unseen-beside-an-unsteady-node
 -- t1 --
 name: t1

@@ -3,9 +3,9 @@
 cluster imap smtp-outbound seed=1 round-trip=20
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
-6s kill-host mail-1 for=30s
 9s hang mail-2 for=30s service=imap
 9.7s fail-sender mail-2 for=30s how=ptr
+11s kill-host mail-1 for=30s
 expect reason SENDER_FAULT mail-2
 expect reason NODE_MAY_NOT_SEND until=36s
 expect never host mail-2 smtp-outbound works until=39s

@@ -21,6 +21,7 @@ host mail-9 late=yes region=a store=a zone=a1
 49s power-off mail-2 mail-3 mail-4 for=38s
 57s drain mail-1 for=1m0s
 1m9s load for=51s total=500
+expect never clients mail-3 smtp-outbound dns from=60s until=86s
 -- t1 --
 name: t1
 pools:

@@ -11,6 +11,7 @@ host mail-5 region=a store=a zone=a5
 2m0s lose-store mail-1 for=20s
 2m39s lose-store mail-1 for=20s
 3m20s lose-store mail-1 for=11s
+expect reason SESSIONS_WAIT from=230s until=270s
 -- t1 --
 name: t1
 pools:
