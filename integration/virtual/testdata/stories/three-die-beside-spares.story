@@ -12,7 +12,7 @@ host mail-8 region=a zone=z8 store=a
 host mail-9 region=a zone=z9 store=a
 1s power-off mail-1 mail-2 mail-3 for=120s
 expect event safe_mode.entered
-expect always working imap 6 from=30s until=120s
+expect always working imap 6 from=15s until=120s
 -- t1 --
 name: t1
 pools: [{name: read, services: [imap], count: 6}]
