@@ -16,9 +16,6 @@ import (
 // realProcesses is the line that require.Processes logs. `make test` has no such test.
 const realProcesses = "this test runs real processes"
 
-// mostRepeated is how many tests are repeated. If more fail, the load is not the cause.
-const mostRepeated = 5
-
 var (
 	raceFlag = regexp.MustCompile(`(^|\s)--?race(\s|$|=[1tT])`)
 	// crash matches output that shows a fault of the program, also if the test passes next time.
@@ -29,7 +26,7 @@ var (
 // results. It returns a line about each.
 func repeatFailed(out io.Writer, args []string, results map[key]*result) (lines []string) {
 	failed := repeatable(results)
-	if len(failed) == 0 || len(failed) > mostRepeated || underRace(args) {
+	if len(failed) == 0 || underRace(args) {
 		return nil
 	}
 	flags := slices.DeleteFunc(slices.Clone(args), func(a string) bool { return strings.HasPrefix(a, "./") })
@@ -37,8 +34,7 @@ func repeatFailed(out io.Writer, args []string, results map[key]*result) (lines 
 		fmt.Fprintln(out, "=== again, alone:", k)
 		again := goTest(out, slices.Concat(flags, []string{"-count=1", "-run", "^" + k.test + "$", k.pkg}), nil)
 		if again[k] == nil || again[k].action != "pass" || slices.ContainsFunc(slices.Collect(maps.Values(again)), (*result).failed) {
-			lines = append(lines, fmt.Sprintf("REPEATED %s: it failed twice", k))
-			continue
+			return append(lines, fmt.Sprintf("REPEATED %s: it failed twice", k)) // the run fails, whatever the others do
 		}
 		lines = append(lines, fmt.Sprintf("REPEATED %s: it failed, and then passed alone", k))
 		maps.DeleteFunc(results, func(old key, _ *result) bool { return old.pkg == k.pkg && strings.HasPrefix(old.test, k.test+"/") })
