@@ -52,6 +52,9 @@ func (id ID) Began() time.Time {
 	return bootTime().Add(time.Duration(id.Start) * tick)
 }
 
+// Age returns how long the process has run. Setting the clock does not change it.
+func (id ID) Age() time.Duration { return time.Duration(Now()-id.Start) * tick }
+
 // Now returns the Start of a process that begins now. Setting the clock does not change it.
 func Now() uint64 {
 	var now unix.Timespec

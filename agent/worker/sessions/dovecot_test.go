@@ -81,7 +81,7 @@ passdb static {
 
 // startDovecot runs the installed Dovecot, and returns its plain port and its TLS port. Both
 // expect a PROXY header. With shared, one login process holds all TLS connections.
-func startDovecot(t *testing.T, dir string, shared bool) []int {
+func startDovecot(t *testing.T, dir string, shared bool, more ...string) []int {
 	ports := loopback.Ports(t, 2)
 	version, err := exec.Command("dovecot", "--version").Output()
 	must(t, err)
@@ -92,7 +92,7 @@ func startDovecot(t *testing.T, dir string, shared bool) []int {
 	if !shared {
 		login = ""
 	}
-	config = strings.ReplaceAll(config+fmt.Sprintf(dovecotConfig, login, ports[0], ports[1]), "DIR", dir)
+	config = strings.ReplaceAll(config+fmt.Sprintf(dovecotConfig, login, ports[0], ports[1])+strings.Join(more, "\n"), "DIR", dir)
 	must(t, os.WriteFile(filepath.Join(dir, "config"), []byte(config), 0o644))
 	prepare := exec.Command("sh", "-c", "chmod 755 . && mkdir -m 1777 mail && "+
 		"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -keyout key -out cert")

@@ -49,7 +49,10 @@ func (f *family) look(ctx context.Context, server mailserver.SessionProcesses, s
 			if parent, err := id.Parent(); err != nil || parent != f.master {
 				continue // it has ended, or the server's pids are those of a container
 			}
-			p = &process{id: id, user: user, keepalive: server.Keepalive}
+			if id.Name() != server.Session {
+				continue // it keeps the sessions of many users, and has only one now
+			}
+			p = &process{id: id, user: user, keepalive: server.Keepalive, servedSince: time.Now().Add(-id.Age())}
 			held := slices.Collect(maps.Keys(sockets.HeldBy(pid)))
 			p.connections = among(held, sessions)
 			if p.channels = p.connections; len(p.connections) == 0 {
@@ -63,7 +66,8 @@ func (f *family) look(ctx context.Context, server mailserver.SessionProcesses, s
 				}
 			}
 		}
-		f.processes[pid], p.activity = p, p.current()
+		f.processes[pid] = p
+		p.follow()
 	}
 }
 
@@ -153,14 +157,28 @@ func (p *process) kick() {
 }
 
 // owned returns the inodes of the connections that kick is responsible for.
-func (f *family) owned() map[string]bool {
+func (f *family) owned(sessions map[string]session) map[string]bool {
 	owned := make(map[string]bool)
+	// A process in IDLE may also read files and send nothing. Its session should still get a goodbye.
+	eachHasProcess := len(sessions) <= f.serving()
 	for _, p := range f.processes {
 		if p.kicked.IsZero() || time.Since(p.kicked) < goodbyeWithin {
 			for _, inode := range p.connections {
-				owned[inode] = true
+				if eachHasProcess || p.mayOwn(sessions[inode]) {
+					owned[inode] = true
+				}
 			}
 		}
 	}
 	return owned
+}
+
+// serving counts the processes that have one of the sessions.
+func (f *family) serving() (count int) {
+	for _, p := range f.processes {
+		if len(p.connections) > 0 {
+			count++
+		}
+	}
+	return count
 }

@@ -23,7 +23,33 @@ type process struct {
 	// keepalive is that of mailserver.SessionProcesses.
 	keepalive string
 	activity
-	kicked time.Time
+	// listened is when the last look found it waiting for its client. It is zero if it worked then.
+	listened time.Time
+	// servedSince is a time after which it has served its client. So its own connection has carried data since.
+	servedSince time.Time
+	kicked      time.Time
+}
+
+// follow updates the activity. A process that has waited for its client, and has then read data, has got a
+// command. Data without such a wait shows nothing: a long command reads files, while its connection is silent.
+func (p *process) follow() {
+	looked := time.Now()
+	listens, _ := p.listens()
+	before := p.activity
+	p.activity = p.current()
+	if !p.listened.IsZero() && !before.last.IsZero() && p.received > before.received {
+		p.servedSince = p.listened
+	}
+	p.listened = time.Time{}
+	if listens {
+		p.listened = looked
+	}
+}
+
+// mayOwn reports whether one of its connections can be its own. A shared login process also has connections
+// without any process, such as those of hibernated sessions. No process would ever end them.
+func (p *process) mayOwn(s session) bool {
+	return len(p.connections) == 1 || !s.last.Before(p.servedSince.Add(-timesDiffer))
 }
 
 // current returns the activity of the process now. If it cannot be read, the process is busy.

@@ -126,7 +126,7 @@ func (e *Ender) EndQuiet(count int, endAny func(most int) error) error {
 
 // unowned returns up to most sessions that may end, and that no process of the server will end.
 func (e *Ender) unowned(most int, mayEnd func(session) bool) (found []sockets.Connection) {
-	owned := e.family.owned()
+	owned := e.family.owned(e.sessions)
 	for inode, s := range e.sessions {
 		if len(found) < most && mayEnd(s) && !owned[inode] {
 			found = append(found, s.Connection)
