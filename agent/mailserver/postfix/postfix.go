@@ -62,7 +62,7 @@ func New(d mailserver.Daemon) *Server {
 func (s *Server) Queue(c queue.Config) queue.Config {
 	c.Sampler = &deliverySampler{Runner: c.Runner, Conf: s.conf(), Intake: &s.intake}
 	if slices.Equal(c.Flush, s.flushCommand()) { // another command is the operator's own choice
-		c.MayFlush = s.mayFlush
+		c.MayFlush, c.Retrier = s.mayFlush, retrier{s, c.Runner}
 	}
 	return handover.Postfix{Runner: c.Runner, Conf: s.conf()}.Complete(c)
 }

@@ -15,6 +15,8 @@ type queuedEnvelope struct {
 	done, waiting []string
 	// filter is set if its next hop is a content filter.
 	filter string
+	// redirected means that it goes to another address than those of its recipients.
+	redirected bool
 	// client has handed it over. origin is the client that this one has named with XFORWARD, or the same.
 	// Both are zero for the mail of a local program.
 	client, origin netip.Addr
@@ -49,6 +51,8 @@ func (e *queuedEnvelope) add(line string) {
 		e.sender = value
 	case "content_filter":
 		e.filter = value
+	case "redirect_to":
+		e.redirected = true
 	case "client_address":
 		e.client = parseClient(value)
 	case "log_client_address":

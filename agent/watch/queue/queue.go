@@ -1,6 +1,6 @@
 // Package queue looks after the queue that a daemon has on this host's disk. It says what waits
-// there, asks the daemon to deliver it during a drain, and decides when messages move to or
-// from another node. A Mover or a command moves them. It must not know members, or how a
+// there, asks the daemon to deliver it during a drain, retries new mail for the site's mailboxes, and decides when
+// messages move to or from another node. A Mover or a command moves them. It must not know members, or how a
 // daemon is started. Begin reading at Keeper.Run. All methods are safe for concurrent use.
 package queue
 
@@ -46,6 +46,8 @@ type Config struct {
 	Flush, List, Move []string
 	// MayFlush returns why Flush must not run now, or nil. It may be nil.
 	MayFlush func(context.Context) error
+	// Retrier may be nil.
+	Retrier Retrier
 	// ChangedConfig returns a config file that the daemon has not loaded yet, or "". It may be nil.
 	ChangedConfig func() string
 	// Stream runs List. Default: Runner.Stream.
@@ -77,6 +79,8 @@ type State struct {
 	Open, Serves bool
 	// Frozen says why the agent must change nothing, or is empty.
 	Frozen string
+	// MayAct means that the agent neither only observes the daemon, nor is frozen.
+	MayAct bool
 }
 
 // counts reports whether the worker's count is still that of a summary.
@@ -105,6 +109,9 @@ type Keeper struct {
 	growth     growth
 	flow       flow
 	move       *move
+	retries    retrySchedule
+	// retryWarnedAt is when the log last got the error of a retry.
+	retryWarnedAt time.Time
 	// unconfirmed has the messages that another node may have, by id. settledAt is when they were found.
 	unconfirmed map[string]*Stay
 	settledAt   time.Time
@@ -292,6 +299,9 @@ func (k *Keeper) summarize(ctx context.Context, s State) {
 func (k *Keeper) relist(ctx context.Context, s State, now time.Time) {
 	before := k.summary
 	l, err := k.list(ctx)
+	if err == nil {
+		k.retry(ctx, k.stateNow(), l) // a freeze may have begun during the listing
+	}
 	if err == nil && len(l.entries) == 0 && s.counts(before) {
 		// Without a summary, members would show the worker's old count for a minute.
 		k.summary, k.listedAs = proto.CloneOf(before), s.Queued

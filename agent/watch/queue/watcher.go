@@ -66,13 +66,14 @@ func (w watcher) ChangesConfig() bool { return w.Changing() }
 
 // Follow tells the keeper what the daemon does.
 func (w watcher) Follow(d decide.Daemon, all decide.Choices) {
-	s := State{Running: d.Seen.Running, Queued: d.Seen.Queued, Kept: d.Goal.KeepsQueue}
+	s := State{Running: d.Seen.Running, Queued: d.Seen.Queued, Kept: d.Goal.KeepsQueue, MayAct: d.Goal.Known}
 	for _, one := range d.Services {
 		if c := all[one.Name]; one.Claim.GetLocalQueue() {
 			s.Drains = s.Drains || c.Drains
 			s.Open = s.Open || c.Mode == daemon.Open
 			s.Serves = s.Serves || c.Accepts() && one.Asked.Blocked.Why == ""
 			s.Frozen = cmp.Or(s.Frozen, one.Asked.Blocked.Why)
+			s.MayAct = s.MayAct && one.Asked.Blocked == decide.Restraint{}
 		}
 	}
 	s.Drains = s.Drains && !s.Serves
