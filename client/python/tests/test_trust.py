@@ -1,8 +1,10 @@
 """Needs `roster` and `openssl`."""
 import pathlib
 import shutil
+import ssl
 import subprocess
 import tempfile
+from unittest import mock
 
 import grpc
 
@@ -66,3 +68,11 @@ class Trust(Case):
         for _ in range(8):  # a client begins with a random member
             self.ask([stranger, member])
         self.assertEqual([len(stranger.requests), len(member.requests)], [0, 8])
+
+    def test_a_refusal_is_final_under_each_name_that_openssl_gives_it(self):
+        (member,) = self.serve("mail/certs/member-m1")
+        for reason in ("SSLV3_ALERT_BAD_CERTIFICATE", "TLS_ALERT_BAD_CERTIFICATE", "TLSV1_ALERT_UNKNOWN_CA"):
+            refusal = ssl.SSLError()
+            refusal.reason = reason
+            with self.subTest(reason), mock.patch.object(ssl.SSLSocket, "recv", side_effect=refusal):
+                self.assertRaises(Unauthenticated, self.ask, [member])

@@ -26,9 +26,9 @@ _IDENTITY = re.compile(rb"roster://([\w.-]+)/(?:member|agent|viewer|operator|adm
 
 # What the errors of OpenSSL mean here. Further attempts do not fix them.
 _REFUSALS = {
-    "SSLV3_ALERT_BAD_CERTIFICATE": "the member refused this certificate: it is of another cluster, or has a wrong role",
-    "TLSV1_ALERT_UNKNOWN_CA": "the member refused this certificate: it was not issued by the cluster's authority",
-    "SSLV3_ALERT_CERTIFICATE_EXPIRED": "the member refused this certificate: it is not valid now; fix: get a new one",
+    "BAD_CERTIFICATE": "the member refused this certificate: it is of another cluster, or has a wrong role",
+    "UNKNOWN_CA": "the member refused this certificate: it was not issued by the cluster's authority",
+    "CERTIFICATE_EXPIRED": "the member refused this certificate: it is not valid now; fix: get a new one",
     "WRONG_VERSION_NUMBER": "the member runs without certificates; fix: name no certificate",
 }
 
@@ -67,8 +67,10 @@ class Credentials:
         except ssl.SSLCertVerificationError as error:
             raise _untrusted(f"the authority does not confirm the certificate there: {error.verify_message}") from None
         except ssl.SSLError as error:
-            if error.reason in _REFUSALS:
-                raise _untrusted(_REFUSALS[error.reason]) from None
+            # The name of an alert begins with SSLV3_ALERT_, TLSV1_ALERT_ or TLS_ALERT_, by the version of OpenSSL.
+            reason = (error.reason or "").rpartition("_ALERT_")[2]
+            if reason in _REFUSALS:
+                raise _untrusted(_REFUSALS[reason]) from None
             raise unavailable(str(error)) from None
         except (OSError, UnicodeError) as error:  # the second one is for a host name that DNS does not allow
             raise unavailable(str(error)) from None
