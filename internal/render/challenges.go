@@ -36,6 +36,10 @@ type tlsChallenges struct {
 // challengesOf gives the built-in template what an operator's template does not get.
 func challengesOf(c *Config) challenges { return c.challenges }
 
+// isChallenge reports whether a backend gets only challenges. The balancer must not verify its servers: a node
+// needs a challenge just while its certificate is not trusted, and the request has no secret.
+func isChallenge(b *Backend) bool { return b.isChallenge }
+
 // addChallenges lets challenges through to the nodes. It needs the listeners.
 func (c *Config) addChallenges(in *v1.Traffic, o Options, can abilities) error {
 	c.challenges.TLS = make(map[uint16]*tlsChallenges)

@@ -115,6 +115,8 @@ type abilities struct {
 	asksAgents bool
 	// anyHeader is true if it can send both versions of the PROXY header, and to single servers.
 	anyHeader bool
+	// secondHeader is true if it lacks anyHeader, but can send version 2 to all servers of a backend.
+	secondHeader bool
 	// hasSocket is true if it has HAProxy's stats socket.
 	hasSocket bool
 	// passesChallenges is true if it can send the challenges of ACME to the nodes.

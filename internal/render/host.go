@@ -32,6 +32,8 @@ type Host struct {
 	Addresses []netip.Addr
 	// HasIPv6 is true if a program can listen for IPv6 clients.
 	HasIPv6 bool
+	// NginxVersion returns what `nginx -v` prints, or "". It may be nil.
+	NginxVersion func() string
 }
 
 func (h Host) caFile() string { return cmp.Or(h.CAFile, caFiles[0]) }
@@ -45,6 +47,7 @@ func ThisHost() Host {
 		failure, is := errors.AsType[*net.DNSError](err)
 		return found, is && failure.IsNotFound
 	}}
+	h.NginxVersion = sync.OnceValue(askNginx)
 	withIPv6, _ := os.ReadFile("/proc/net/if_inet6") // a kernel without IPv6 lacks this file
 	h.Addresses, h.HasIPv6 = thishost.Addresses(), len(withIPv6) > 0
 	if i := slices.IndexFunc(caFiles, func(path string) bool { _, err := os.Stat(path); return err == nil }); i >= 0 {

@@ -140,7 +140,7 @@ var haproxyAbilities = abilities{asksAgents: true, anyHeader: true, hasSocket: t
 // formats has the formats that are built in.
 var formats = map[string]Format{
 	"haproxy": builtIn("haproxy.tmpl", haproxyAbilities),
-	"nginx":   builtIn("nginx.tmpl", abilities{needsAddresses: true}),
+	"nginx":   nginxFile,
 	Zone:      zoneFile,
 	Records:   recordsFile,
 }
@@ -155,7 +155,7 @@ func Named(name string) Format { return formats[name] }
 var builtInFuncs = template.FuncMap{
 	"rareCheck": rareCheck, "challenges": challengesOf, "holders": holdersOf,
 	"isWeb": isWeb, "pathPattern": pathPattern, "serverIDs": serverIDs, "hashedServers": hashedServers,
-	"verification": verificationOf, "nodeNames": nodeNamesOf,
+	"verification": verificationOf, "nodeNames": nodeNamesOf, "isChallenge": isChallenge,
 }
 
 func builtIn(file string, can abilities) Format {

@@ -236,9 +236,13 @@ func (c *Config) endpointsOf(s *v1.BackendServer, b *Backend, can abilities) []*
 			note = func() {
 				c.note(BadText, "%s is left out of %s, since its endpoint has no usable address; fix: correct `host` in its agent's config", strings.Trim(strconv.QuoteToASCII(s.GetNode()), `"`), b.Name)
 			}
-		case !can.anyHeader && (header == v1.ProxyProtocol_PROXY_PROTOCOL_V2 || header != 0 && b.HTTP):
+		case !can.anyHeader && header != 0 && b.HTTP:
 			note = func() {
-				c.note(WrongHeader, "nodes are left out of %s, since nginx sends only version 1 of the PROXY header, and none for HTTP; fix: add another endpoint, or use HAProxy", b.Name)
+				c.note(WrongHeader, "nodes are left out of %s, since nginx sends no PROXY header for HTTP; fix: add another endpoint, or use HAProxy", b.Name)
+			}
+		case !can.anyHeader && !can.secondHeader && header == v1.ProxyProtocol_PROXY_PROTOCOL_V2:
+			note = func() {
+				c.note(WrongHeader, "nodes are left out of %s, since they need version 2 of the PROXY header; fix: install nginx 1.31.4 or later and restart the renderer, or use HAProxy", b.Name)
 			}
 		default:
 			usable = append(usable, e)

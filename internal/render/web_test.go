@@ -184,6 +184,15 @@ func TestChallengesReachANodeAndOtherClientsWorkAsBefore(t *testing.T) {
 	for _, path := range []string{"/jmap", "/.well-known/acme-challenge/../../jmap"} {
 		s.expect("http://"+webBalancer+path, false, "404")
 	}
+
+	// Now the node has only its port with TLS, and no authority confirms its certificate.
+	claim := reporting(node, pair).GetClaims().GetServices()[0]
+	claim.Endpoints = claim.GetEndpoints()[1:]
+	file = s.render(node)
+	proxy.Reload(file.Text, func() error { return new(Keeper).confirm(t.Context(), file, false) })
+	await.True(t, patience, "a challenge reaches the port with TLS", func() bool {
+		return s.get("http://"+webBalancer+"/.well-known/acme-challenge/a_B-1", false) == "HTTP/1 1 true "+webClient+" "+webClient
+	})
 }
 
 func TestHAProxyUsesTLSOnlyToNodesThatItVerifies(t *testing.T) {
