@@ -73,7 +73,8 @@ type Options struct {
 	Configure string
 	// Release is the version of Roster that the cluster runs until UpgradeMember and Agent.Upgrade. Empty: this build.
 	Release string
-	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: this machine.
+	// Root is the folder of a Debian with Packages, whose programs the mail hosts run. Empty: that of
+	// ROSTER_TEST_MAIL_ROOT, or else this machine.
 	Root string
 }
 
@@ -121,6 +122,7 @@ func New(t *testing.T, options Options) *Platform {
 		return nil
 	}
 	options.Directory = cmp.Or(options.Directory, SQL)
+	options.Root = cmp.Or(options.Root, os.Getenv("ROSTER_TEST_MAIL_ROOT"))
 	p := &Platform{Network: network, T: t, options: options, current: cluster.Binary(t)}
 	if options.Release != "" {
 		released, _ := cluster.Release(t, "../..", options.Release)

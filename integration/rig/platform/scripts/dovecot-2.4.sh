@@ -27,12 +27,16 @@ END
 fi
 
 if [ "$DIRECTORY" != ldap ]; then
+  user_query="SELECT CONCAT(quota, 'B') AS quota_storage_size FROM users WHERE email = '%{user}'"
+  if dpkg --compare-versions "$(dovecot --version | cut -d' ' -f1)" ge 2.4.5; then # it takes values of several lines
+    user_query=$(printf '%s\n' '<<EOD' "${user_query/ FROM/$'\n'FROM}" EOD)
+  fi
   cat >>local.conf <<END
 passdb sql {
   query = SELECT email AS user, password FROM users WHERE email = '%{user}' AND active
 }
 userdb sql {
-  query = SELECT CONCAT(quota, 'B') AS quota_storage_size FROM users WHERE email = '%{user}'
+  query = $user_query
   iterate_query = SELECT email AS user FROM users
 }
 END
