@@ -91,7 +91,7 @@ func (w *Worker) openParts(d *filev1.DaemonConfig, spec daemon.Spec) error {
 // excuses returns the function for monitor.CheckConfig.Excuses, or nil.
 func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Context, time.Time) bool {
 	witness, has := mailserver.As[mailserver.Witness](w.server)
-	if !has {
+	if !has || p.Name == checkpart.Clients { // the clients of another service say nothing about its own
 		return nil
 	}
 	return func(ctx context.Context, since time.Time) bool {
@@ -107,6 +107,7 @@ func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Contex
 func (w *Worker) attempt() checkpart.Attempt {
 	is := w.host.attempt()
 	is.LastClient, is.FailsBeside = w.meter.LastClient, w.health.FailsBeside
+	is.Answers = func(service string) bool { return w.host.Monitor.StateOf(service) == v1.ServiceState_SERVICE_STATE_SERVING }
 	is.MayReplace = func() bool {
 		goal, _ := w.host.Goals.GoalOf(w.name)
 		return goal.AllowsReplacement(w.host.NeverStop)

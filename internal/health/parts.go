@@ -45,12 +45,12 @@ func worstOfWorks(r *v1.ServiceReport) reading {
 	return worst
 }
 
-// leftOut reports whether a part says nothing about health: it cannot be tried on its host, or it may
-// not fit there and has passed nowhere.
+// leftOut reports whether a part says nothing about health: it cannot be tried on its host, it has no
+// clients to judge, or it may not fit there and has passed nowhere.
 func leftOut(s *v1.Signal) bool {
 	notTried := s.GetValue() == NotApplicable && s.GetDetail() != ""
 	onlyWarns := s.GetAdded() && !s.GetPassedElsewhere()
-	return notTried || onlyWarns
+	return notTried || lacksClients(s) || onlyWarns
 }
 
 // bestFirst orders the values of parts. A part that does not run now keeps the whole check from passing.

@@ -208,13 +208,17 @@ func (c *daemonCheck) askClients(ctx context.Context, is check.State) {
 
 // putState takes a new state of the check.
 func (c *daemonCheck) putState(is check.State) {
+	worked := is.Began
+	if lastDone := c.cfg.Part.LastDone; lastDone != nil {
+		worked = lastDone()
+	}
 	c.m.mu.Lock()
 	defer c.m.mu.Unlock()
 	c.state, c.result = is, c.result.After(report.ValueOf(is), is.Err, time.Now())
 	if !c.mode.runsCheck() {
 		c.result = c.result.Ended()
 	}
-	if is.Status == check.Works && !is.Began.Before(c.m.failureHeard) {
+	if is.Status == check.Works && !worked.Before(c.m.failureHeard) {
 		c.knownFailure = c.m.failure
 	}
 	c.m.updateAll()

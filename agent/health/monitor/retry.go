@@ -31,6 +31,9 @@ func (m *Monitor) followRetries(set *v1.AssignmentSet) {
 
 func (s *Service) retryChecks() {
 	for _, c := range s.checks() {
+		if retry := c.cfg.Part.Retry; retry != nil {
+			retry()
+		}
 		c.cfg.Check.Retry()
 	}
 }

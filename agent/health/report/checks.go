@@ -34,6 +34,8 @@ type Result struct {
 	Failure string
 	// Full means that the last attempt found no space for mail.
 	Full bool `json:",omitzero"`
+	// Untried means that the last attempt was not tried, for another reason than a lack of clients.
+	Untried bool `json:",omitzero"`
 }
 
 func (r Result) text() diagnosis.Text { return diagnosis.Text{Cause: r.Detail, Fix: r.Fix} }
@@ -46,8 +48,10 @@ func (r Result) After(value v1.SignalValue, err error, now time.Time) Result {
 	}
 	text := textOf(err)
 	outdated := text != r.text() && now.Sub(r.DetailTime) >= lasts
-	if full := errors.Is(err, checkpart.ErrFull); value != r.Value || full != r.Full || outdated {
-		r.Value, r.Detail, r.Fix, r.DetailTime, r.Full = value, text.Cause, text.Fix, now, full
+	full := errors.Is(err, checkpart.ErrFull)
+	untried := errors.Is(err, checkpart.ErrNotTried) && !errors.Is(err, checkpart.ErrAwaitsClients)
+	if value != r.Value || full != r.Full || untried != r.Untried || outdated {
+		r.Value, r.Detail, r.Fix, r.DetailTime, r.Full, r.Untried = value, text.Cause, text.Fix, now, full, untried
 	}
 	switch value {
 	case health.True:

@@ -59,6 +59,9 @@ func (f Facts) worstOf(name string, parts []Part) *v1.Signal {
 		configs += p.Result.Config
 	}
 	s.Config, s.Edited = shortHash(configs), passedEarlier && !s.GetPassed()
+	if parts[0].Name == checkpart.Clients && parts[0].Result.Untried {
+		s.Config = "" // see health.AwaitsClients
+	}
 	return s
 }
 

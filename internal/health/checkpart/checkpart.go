@@ -34,13 +34,15 @@ const (
 	BlobWrite   = "blob-write"
 	// Hearing: the daemon learns of a change that another node makes.
 	Hearing = "hearing"
+	// Clients: the sessions of real clients get their work done. It sends nothing.
+	Clients = "clients"
 	// Login: a password is accepted. No default check can try that.
 	Login = "login"
 )
 
 // Names returns the names of all parts.
 func Names() []string {
-	return []string{Envelope, Tables, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, MemoryWrite, BlobWrite, Hearing, Login}
+	return []string{Envelope, Tables, Queue, UserLookup, PasswordLookup, StoreRead, StoreWrite, MemoryWrite, BlobWrite, Hearing, Clients, Login}
 }
 
 // RecordFile is the file in a daemon's folder in which its parts may keep what they have found out.
@@ -78,6 +80,11 @@ type Part struct {
 	OptIn bool
 	// MayNotFit means that it always fails on some platforms that work. It only warns until it has passed.
 	MayNotFit bool
+	// Retry ends the waits of the part after `node retry`. It must be quick, and may be nil.
+	Retry func()
+	// LastDone is for a part that judges the work of others. It returns when the newest work that succeeded began, or
+	// zero. An attempt that passes shows nothing about a later time. It must be quick, and is nil for other parts.
+	LastDone func() time.Time
 }
 
 // WithoutLogin returns the part Login, for a service or for all.
@@ -96,6 +103,8 @@ type Attempt struct {
 	LastClient func(service string) time.Time
 	// FailsBeside reports whether a service fails another part than the named one. It is nil if LastClient is.
 	FailsBeside func(service, part string) bool
+	// Answers reports whether a service passes its probes. It is nil if LastClient is.
+	Answers func(service string) bool
 	// MayReplace reports whether a driver may now replace the daemon's process to repair it. It is nil
 	// outside a running agent.
 	MayReplace func() bool
@@ -140,6 +149,8 @@ var (
 	// ErrNotTried means that the part cannot be tried here or now, or that the daemon refused only this
 	// caller. That says nothing about health.
 	ErrNotTried = errors.New("not tried")
+	// ErrAwaitsClients is the ErrNotTried of the part Clients while it would see a session, but none was done yet.
+	ErrAwaitsClients = fmt.Errorf("%w: it waits for a real client", ErrNotTried)
 	// ErrPartly means that all succeeded that could be tried. The part passes.
 	ErrPartly = errors.New("in part")
 	// ErrFull means that the store of the mailboxes has no space left. That closes no service, since
