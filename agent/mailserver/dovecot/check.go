@@ -31,11 +31,17 @@ func (s *Server) CheckParts() []checkpart.Part {
 	users := lookupPart(checkpart.UserLookup, "the user database answers for a new name",
 		&lookup{what: "users", asker: userdbs, allowed: databaseSetup.UserLookup})
 	passwords := lookupPart(checkpart.PasswordLookup, "the password database answers for a new name",
-		&lookup{what: "passwords", asker: askerOfPasswords(), allowed: databaseSetup.PasswordLookup})
+		&lookup{what: "passwords", asker: askerOfPasswords(), allowed: databaseSetup.PasswordLookup, earlier: &s.known})
 	passwords.MayNotFit = true // a directory may answer only together with a password
 	login := checkpart.WithoutLogin("")
 	login.Does += ", but not in a pool with `users`"
-	return append(store.Parts(), users, passwords, login)
+	all := append(store.Parts(), users, passwords, login)
+	for _, service := range s.daemon.Spec.Names() {
+		if servicesOfPrograms[service] != "" {
+			all = append(all, s.outcomes.Part(service))
+		}
+	}
+	return all
 }
 
 var errAsksDatabases = errors.New("the parts " + checkpart.UserLookup + " and " + checkpart.PasswordLookup + " ask the databases instead")

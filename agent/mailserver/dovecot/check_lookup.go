@@ -33,6 +33,8 @@ type lookup struct {
 	allowed func(s databaseSetup, asRoot bool) error
 	// knownUser returns a real user, or "". A database may need the domain of a name.
 	knownUser func() string
+	// earlier is nil for the database of users.
+	earlier *knownUsers
 	// domain is from a session. It is used if knownUser has none, or after that one has failed alone.
 	domain string
 	// setup is from the last config that could be read. A broken file does not harm a running Dovecot.
@@ -49,6 +51,7 @@ func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
 	if !checkpart.Passed(extent) {
 		return extent
 	}
+	hasLostUsers := l.hasLostUsers(ctx)
 	domain := cmp.Or(l.domain, mailstore.DomainOf(l.knownUser()))
 	if domain == "" && l.setup.HasManyFiles() {
 		if domain = l.learnDomain(ctx); domain == "" {
@@ -62,7 +65,26 @@ func (l *lookup) try(ctx context.Context, attempt checkpart.Attempt) error {
 	if errors.Is(err, errLookupFailed) {
 		return diagnosis.Errorf("%w: it cannot look up %s; fix: read Dovecot's log", check.ErrUnhealthy, l.what)
 	}
+	if err == nil && hasLostUsers { // they may have been deleted, so only real clients can show a failure
+		return diagnosis.Errorf("it no longer finds users who have logged in earlier; fix: look at its password database")
+	}
 	return cmp.Or(err, extent)
+}
+
+// hasLostUsers asks for users who have logged in. It does not if a cache would keep an answer "unknown", and so
+// refuse them even after a repair.
+func (l *lookup) hasLostUsers(ctx context.Context) bool {
+	if l.earlier == nil || l.setup.cachesPasswords() {
+		return false
+	}
+	l.earlier.ask(func(user string) (bool, error) {
+		answer, err := l.asker.Lookup(ctx, l.setup, user)
+		if answer.Failed {
+			err = errLookupFailed
+		}
+		return answer.Found, err
+	})
+	return l.earlier.areLost()
 }
 
 // learnDomain returns the domain of a user who has a session, or "".

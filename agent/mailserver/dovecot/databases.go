@@ -17,6 +17,7 @@ type databaseSetup struct {
 	// Socket is the path of auth-userdb.
 	Socket           string
 	passdbs, userdbs []database
+	hasCache         bool
 }
 
 // database is a passdb or a userdb.
@@ -36,7 +37,13 @@ type database struct {
 
 // readDatabases returns the setup of a config. In Dovecot 2.3, it also reads the files of the databases.
 func readDatabases(socket string, config *doveconf.Section) databaseSetup {
-	return databaseSetup{Socket: socket, passdbs: readKind(config, "passdb"), userdbs: readKind(config, "userdb")}
+	hasCache := strings.ContainsAny(config.Get("auth_cache_size"), "123456789")
+	return databaseSetup{Socket: socket, passdbs: readKind(config, "passdb"), userdbs: readKind(config, "userdb"), hasCache: hasCache}
+}
+
+// cachesPasswords reports whether Dovecot remembers the answers of a passdb. It never does for a passwd-file.
+func (s databaseSetup) cachesPasswords() bool {
+	return s.hasCache && slices.ContainsFunc(s.passdbs, func(db database) bool { return db.driver != "passwd-file" })
 }
 
 func readKind(config *doveconf.Section, kind string) (all []database) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"roster/agent/health/outcome"
 	"roster/agent/host/hosttool"
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/dovecot/doveconf"
@@ -33,14 +34,18 @@ var Home = mailserver.Home{
 type Server struct {
 	daemon mailserver.Daemon
 	// conf returns the reader of its settings. The first call may ask systemd for the config file.
-	conf   func() *doveconf.Reader
-	logins logins
+	conf func() *doveconf.Reader
+	// outcomes judges the sessions in its log.
+	outcomes *outcome.Watch
+	known    knownUsers
 }
 
 // New returns the server of a daemon.
 func New(d mailserver.Daemon) *Server {
 	conf := func() *doveconf.Reader { return doveconf.New(configOf(d), hosttool.With(d.Runner())) }
-	return &Server{daemon: d, conf: sync.OnceValue(conf)}
+	s := &Server{daemon: d, conf: sync.OnceValue(conf)}
+	s.outcomes = outcome.New(newSessionLog(s), d.Spec.Dir)
+	return s
 }
 
 // Tool returns the command that runs one of Dovecot's programs, such as doveadm, for this server.

@@ -13,6 +13,7 @@ import (
 	"roster/agent/health/check"
 	"roster/agent/health/envelope"
 	"roster/agent/health/filetrial"
+	"roster/agent/health/outcome"
 	"roster/agent/mailserver/postfix/postconf"
 	"roster/internal/health/checkpart"
 )
@@ -21,14 +22,14 @@ const queueInterval = 5 * time.Second
 
 // CheckParts implements mailserver.Checker. The agent adds the part envelope.
 func (s *Server) CheckParts() []checkpart.Part {
-	queue := &queueCheck{server: s}
+	queue, outcomes := &queueCheck{server: s}, outcome.New(newSessionLog(s), s.daemon.Spec.Dir)
 	all := []checkpart.Part{{
 		Name: checkpart.Queue, Does: "the queue takes a file", Try: queue.try,
 		Interval: queueInterval, StallAfter: check.QuickStall, NeedsNoDaemon: true,
 	}}
 	for _, service := range s.daemon.Spec.Services {
 		if envelope.Applies(service) {
-			all = append(all, s.tablesPart(service))
+			all = append(all, s.tablesPart(service), outcomes.Part(service.GetName()))
 		}
 		if service.GetName() == "submission" {
 			all = append(all, checkpart.WithoutLogin(service.GetName()))

@@ -48,13 +48,14 @@ const (
 
 // Servers use the code 4.7.1 for limits, greylisting and lost filters alike, so the words must decide.
 var (
-	enhanced = regexp.MustCompile(`^\d{3}[ -][245]\.(\d{1,3})\.\d{1,3}`)
-	names    = regexp.MustCompile(`<[^>]*>|\S+\.\S+`)
-	letters  = regexp.MustCompile(`\b[a-z]+\b`)
-	limit    = regexp.MustCompile(`too (many|much|fast)|rate.?limit|throttl`)
-	greylist = regexp.MustCompile(`gr[ae]y.?list`)
-	ownFault = regexp.MustCompile(`internal|unavailable|configuration|lookup|local (problem|error)`)
-	ofCaller = regexp.MustCompile(`blocked|listed|authentication required`)
+	enhanced   = regexp.MustCompile(`^\d{3}[ -][245]\.(\d{1,3})\.\d{1,3}`)
+	names      = regexp.MustCompile(`<[^>]*>|\S+\.\S+`)
+	letters    = regexp.MustCompile(`\b[a-z]+\b`)
+	limit      = regexp.MustCompile(`too (many|much|fast)|rate.?limit|throttl`)
+	greylist   = regexp.MustCompile(`gr[ae]y.?list`)
+	ownFault   = regexp.MustCompile(`internal|unavailable|configuration|lookup|local (problem|error)`)
+	ownFailure = regexp.MustCompile(`^4\.3\.[015]$|^5\.3\.5$`)
+	ofCaller   = regexp.MustCompile(`blocked|listed|authentication required`)
 )
 
 // Of returns the meaning of the last line of a reply.
@@ -82,6 +83,10 @@ func Of(step Step, line string) Meaning {
 	}
 	return CallerRefused
 }
+
+// IsOwnFailure reports whether an enhanced code alone, such as 4.3.5, says that the server has failed. A restriction
+// may answer x.3.2 on purpose, and x.3.3 and x.3.4 are about the client's message.
+func IsOwnFailure(code string) bool { return ownFailure.MatchString(code) }
 
 // Kind returns a text that is the same for two replies that differ only in names and numbers.
 func Kind(line string) string {
