@@ -67,7 +67,7 @@ var table = []row{
 	{name: "optional-milter-is-dead", fault: platform.MilterDead, want: harmless, options: optionalMilter},
 	{name: "auth-hangs", fault: platform.Hangs("dovecot/auth"), want: avoided},
 	{name: "queue-manager-hangs", fault: platform.Hangs("qmgr"), want: reported},
-	{name: "imap-cannot-start", fault: brokenProgram("/usr/lib/dovecot/imap"), want: unseen},
+	{name: "imap-cannot-start", fault: brokenProgram("/usr/lib/dovecot/imap"), want: avoided},
 
 	// Sockets.
 	{name: "sasl-socket-is-missing", fault: missingSocket("auth"), want: avoided},
@@ -98,7 +98,7 @@ var table = []row{
 	{name: "remote-filter-defers-all", fault: remoteFilterDefers, on: eachHost, want: reported, usersRead: true},
 	{name: "domain-has-a-typo", fault: typo, on: eachHost, want: reported, usersRead: true},
 	{name: "remote-filter-is-dead", fault: contentFilter("$BACKEND", ""), on: eachHost, want: reported, usersRead: true},
-	{name: "filter-before-the-queue-is-dead", fault: setting("smtpd_proxy_filter", "127.0.0.1:10024", "smtpd_proxy_options=speed_adjust"), want: unseen},
+	{name: "filter-before-the-queue-is-dead", fault: setting("smtpd_proxy_filter", "127.0.0.1:10024", "smtpd_proxy_options=speed_adjust"), want: avoided},
 	{name: "filter-discards-all", fault: setting("header_checks", "static:DISCARD", ""), want: unseen},
 }
 

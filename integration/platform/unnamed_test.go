@@ -1,6 +1,8 @@
 package platform
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -8,6 +10,7 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
+	"roster/integration/rig/systemd"
 )
 
 // unnamedFaults are faults that no check knows by name. The list was written before any result was known, and
@@ -26,8 +29,8 @@ var unnamedFaults = []row{
 	{name: "mail-plugin-is-not-installed", fault: dovecotSetting("protocol imap {\n mail_plugins = quota fts fts_flatcurve\n}")},
 	{name: "passwd-file-is-missing", fault: platform.Missing("/etc/dovecot/passwords"), options: withPasswdFile},
 	{name: "password-query-names-a-wrong-column", fault: platform.Commands(
-		"sed -i 's/AND active/AND enabled/' /etc/dovecot/{local.conf,*.ext}; doveadm reload",
-		"sed -i 's/AND enabled/AND active/' /etc/dovecot/{local.conf,*.ext}; doveadm reload")},
+		"sed -i 's/AND active/AND enabled/' $(grep -rl 'FROM users' /etc/dovecot); doveadm reload",
+		"sed -i 's/AND enabled/AND active/' $(grep -rl 'FROM users' /etc/dovecot); doveadm reload")},
 	{name: "memory-limit-of-imap-is-too-low", fault: dovecotSetting("service imap {\n vsz_limit = 4M\n}")},
 	{name: "restore-gives-all-mailboxes-to-root", on: sharedDisk, fault: platform.Commands(
 		"chown -R 0:0 /var/vmail/*/*/Maildir; chmod 700 /var/vmail/*/*/Maildir", "chown -R 5000:5000 /var/vmail/*/*/Maildir")},
@@ -50,19 +53,57 @@ func dovecotSetting(lines string) platform.Fault {
 
 func TestFaultsThatNoCheckKnowsMakeStatusNotOK(t *testing.T) {
 	require.Slow(t)
+	tryUnnamedFaults(t, "")
+}
+
+func TestFaultsThatNoCheckKnowsMakeStatusNotOKOnDebian13(t *testing.T) {
+	require.Slow(t)
+	require.Debian(t)
+	tryUnnamedFaults(t, systemd.Install(t, "trixie", platform.Packages))
+}
+
+// tryUnnamedFaults prints how many faults make status not OK within a minute. root is that of platform.Options.
+func tryUnnamedFaults(t *testing.T, root string) {
+	// Each fault runs in a process of its own, and leaves a file here if it was seen in time.
+	const variable = "ROSTER_TEST_SEEN_FAULTS"
+	if os.Getenv(variable) == "" {
+		t.Setenv(variable, t.TempDir())
+		t.Cleanup(func() {
+			seen, _ := os.ReadDir(os.Getenv(variable)) // it was made above
+			t.Logf("%d of %d faults made status not OK within a minute", len(seen), len(unnamedFaults))
+		})
+	}
 	for _, r := range unnamedFaults {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			p := start(t, r.options)
-			if p == nil {
-				return
+			r.options.Root = root
+			if p := start(t, r.options); p != nil && p.seesWithinAMinute(r) {
+				p.Must(os.WriteFile(filepath.Join(os.Getenv(variable), r.name), nil, 0o600))
 			}
-			await.Within(t, platform.Bound, time.Second, "all works before the fault", p.allWorks)
-			r.fault(p.Hosts[0])
-			began := time.Now()
-			startClients(t, p.Client())
-			await.Within(t, platform.Bound, time.Second, "status is not OK", func() error { return unless(p.StatusOK() != nil, "it is OK") })
-			t.Logf("after %.0f s: %v", time.Since(began).Seconds(), p.StatusOK())
 		})
 	}
+}
+
+// seesWithinAMinute causes a fault on one host while clients come through the balancer, and then repairs it.
+func (p *fixture) seesWithinAMinute(r row) bool {
+	t := p.T
+	p.serveSomeClients()
+	repair := r.fault(p.Hosts[0])
+	began, users := time.Now(), startClients(t, p.Client())
+	var took time.Duration
+	await.Within(t, platform.Bound, time.Second, "status is not OK", func() error {
+		took = time.Since(began)
+		return unless(p.StatusOK() != nil, "it is OK")
+	})
+	await.True(t, platform.Bound, "clients fail", func() bool { return users.failure() != nil })
+	t.Logf("%s: after %.0f s, status is %v; closed: %v; clients get %q", r.name, took.Seconds(), p.StatusOK(), p.Closed(), users.failure())
+	if closed := p.Closed()[p.Hosts[1].Name]; closed != nil && r.on == oneHost {
+		t.Errorf("%s: the other host has closed %v", r.name, closed)
+	}
+	users.stop()
+	repair()
+	repaired := time.Now()
+	await.Within(t, platform.Bound, time.Second, "all works after the repair", p.allWorks)
+	t.Logf("%s: all works %.0f s after the repair", r.name, time.Since(repaired).Seconds())
+	return took <= time.Minute
 }
