@@ -46,7 +46,7 @@ import (
 
 // Capability tells members which features this agent has. Raise it by one for each feature that members
 // must not ask of the agents of the last release. 5 is that of 0.5.0, and members refuse a lower one.
-const Capability = 5
+const Capability = 6
 
 // firstProbeWait limits how long the first session waits for the first probes. A
 // restarted agent should report running services as serving in its first

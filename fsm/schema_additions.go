@@ -169,6 +169,12 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.ServiceClaim.delivers_to":               {schema: schema.Sixth},
 	"roster.v1.UserReport.gave_up":                     {schema: schema.Sixth},
 	"roster.v1.UserReport.sources":                     {schema: schema.Sixth},
+	"roster.v1.UserTable.tests":                        {schema: schema.Sixth},
+	"roster.v1.UserReport.test_accounts":               {schema: schema.Sixth},
+	"roster.v1.UserTable.moves":                        {schema: schema.Sixth},
+	"roster.v1.UserGuard.separates_tests":              {schema: schema.Sixth},
+	"roster.v1.VerifyMailbox.accounts":                 {schema: schema.Sixth},
+	"roster.v1.VerifyMailbox.visited":                  {schema: schema.Sixth},
 	"roster.v1.UserHost.sources":                       {schema: schema.Sixth},
 	"roster.v1.Node.kept_services":                     {schema: schema.Sixth},
 

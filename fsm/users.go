@@ -11,7 +11,6 @@ import (
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
-	"roster/proto/enum"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -60,6 +59,7 @@ func (d *draft) confirmFenced(c *storev1.ConfirmFenced) *storev1.Result {
 // replaceUserTable stores a table, with its events. off is the kind of event for a host that is now off.
 func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
 	before := d.userTable(after.GetStore())
+	after = d.withLosses(before, after)
 	d.userTables = slice.Filter(d.userTables, func(t *v1.UserTable) bool { return t != before })
 	if len(after.GetHosts()) > 0 {
 		d.userTables = append(d.userTables, after)
@@ -70,32 +70,6 @@ func (d *draft) replaceUserTable(after *v1.UserTable, off string) {
 	for _, h := range slices.Concat(before.GetHosts(), after.GetHosts()) {
 		d.countUserGroups(d.nodes.get(h.GetNode()))
 	}
-}
-
-func (d *draft) emitUserChanges(before, after *v1.UserTable, off string) {
-	on := usergroup.On(after.GetGrouping())
-	if before.GetGrouping() != after.GetGrouping() && (on || usergroup.On(before.GetGrouping())) {
-		d.emitUsers(EventUsersRegrouped, "", nil, "store", after.GetStore(), "grouping", enum.Word(after.GetGrouping()))
-	}
-	known := map[string]*v1.UserHost{}
-	for _, h := range before.GetHosts() {
-		known[usergroup.Peer(h)] = h
-	}
-	for _, h := range after.GetHosts() {
-		was := known[usergroup.Peer(h)]
-		switch gained := usergroup.From(h.GetOwned()).Without(usergroup.From(was.GetOwned())); {
-		case h.GetOff() && !was.GetOff():
-			d.emitUsers(off, h.GetNode(), nil)
-		case h.GetFenceFailures() > was.GetFenceFailures():
-			d.emitUsers(EventFenceFailed, h.GetNode(), reasons.Quote(clip(h.GetFenceError())))
-		case on && !gained.Empty():
-			d.emitUsers(EventUsersMoved, h.GetNode(), nil, "count", reasons.Number(gained.Len()))
-		}
-	}
-}
-
-func (d *draft) emitUsers(kind, node string, why *v1.Reason, args ...string) {
-	d.emit(&v1.Event{Kind: kind, Node: node, Reason: why, Message: reasons.OfEvent(kind, args...)})
 }
 
 // countUserGroups updates Node.user_groups. It also voids the last report of a host that is off, which
@@ -114,11 +88,11 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	case h.GetOff() && r != nil:
 		voidUsers(after)
 	case t.GetRecovering() && usergroup.On(r.GetGrouping()):
-		after.UserGroups = uint32(usergroup.From(r.GetOwned()).Len())
+		after.UserGroups = d.countOf(usergroup.From(r.GetOwned()))
 	case t.GetRecovering():
 	case usergroup.On(t.GetGrouping()):
 		owned := usergroup.Union(slice.Map(t.GetHosts(), func(o *v1.UserHost) usergroup.Set { return usergroup.From(o.GetOwned()) }))
-		after.UserGroups = uint32(usergroup.From(h.GetOpen()).Without(owned).Or(usergroup.Local(h)).Len())
+		after.UserGroups = d.countOf(usergroup.From(h.GetOpen()).Without(owned).Or(usergroup.Local(h)))
 	case len(t.GetMoving()) > 0 && len(h.GetOwned()) == 0: // the groups end, and all hosts wait until this one has closed its users
 		after.UserGroups = min(before.GetUserGroups(), uint32(usergroup.From(h.GetOpen()).Len()))
 	default:
@@ -127,6 +101,15 @@ func (d *draft) countUserGroups(before *v1.Node) {
 	if after.GetUserGroups() != before.GetUserGroups() || node.Users(after).GetTicket() != r.GetTicket() {
 		d.putNode(before, after)
 	}
+}
+
+// countOf returns Node.user_groups for some groups. The test group counts only if the node has no other: a
+// visit then changes no node, and a drain still waits until the node has no mailbox open.
+func (d *draft) countOf(groups usergroup.Set) uint32 {
+	if groups.Len() == 0 && groups.Has(usergroup.Test) && d.since(schema.Sixth) {
+		return 1
+	}
+	return uint32(groups.Len())
 }
 
 // voidUsers ends the link between a node and its host in the table, until the node's next report.
@@ -154,9 +137,16 @@ func cleanUsers(r *v1.UserReport) *v1.UserReport {
 		r.FenceTimeout = nil
 	}
 	r.Sources = cleanTexts(r.GetSources(), usergroup.MaxSources, MaxText)
+	r.TestAccounts = cleanTests(r.GetTestAccounts())
 	r.Peers = cleanTexts(r.GetPeers(), maxPeers, MaxText)
 	if g := r.GetGuard(); g != nil {
 		g.Fault, g.Unknown, g.Untrusted = clip(g.GetFault()), clip(g.GetUnknown()), cleanTexts(g.GetUntrusted(), maxPeers, MaxText)
 	}
 	return r
+}
+
+// cleanTests bounds a list of names for the test group.
+func cleanTests(hashes []string) []string {
+	valid := usergroup.TestsOf(hashes).Hashes()
+	return valid[:min(len(valid), usergroup.MostTests)]
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -60,7 +61,12 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 		OwnStartTime: round.GetStartTime(), RoundTime: before.GetRoundTime(), Paths: before.GetPaths(),
 		DeliveryTime: before.GetDeliveryTime(), DeliveryDuration: before.GetDeliveryDuration(), Mailboxes: before.GetMailboxes(),
 	}
-	if proto.Equal(before.GetOwnStartTime(), round.GetStartTime()) { // a repeated report is not a second failure
+	began := d.now().Add(-c.GetAge().AsDuration())
+	isRepeated := proto.Equal(before.GetOwnStartTime(), round.GetStartTime()) // that is not a second failure
+	wasMoving := func(m *v1.VerifyMailbox) bool {
+		return usergroup.From(m.GetGroups()).Has(usergroup.Test) && evidence.DuringVisit(d.userTable(m.GetStore()), began, d.now())
+	}
+	if isRepeated || slices.ContainsFunc(before.GetMailboxes(), wasMoving) {
 		v.Failure, v.Failures = before.GetFailure(), before.GetFailures()
 		return v
 	}
@@ -69,10 +75,11 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 		return v
 	}
 	canServe := func(id, service string) bool { return node.Claim(d.nodes.get(id), service) != nil }
-	v.RoundTime = timestamppb.New(d.now().Add(-c.GetAge().AsDuration()))
+	v.RoundTime = timestamppb.New(began)
 	v.Paths = evidence.AddRound(before.GetPaths(), round.GetResults(), v.GetRoundTime(), canServe)
 	v.Mailboxes = d.reportedMailboxes(before, c)
 	evidence.NoteOwners(v, v.GetRoundTime().AsTime(), d.nodes.get)
+	evidence.NoteVisits(v)
 	if round.GetDeliveryDuration() != nil {
 		v.DeliveryTime, v.DeliveryDuration = d.env.GetTime(), round.GetDeliveryDuration()
 	}
@@ -82,10 +89,10 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 // reportedMailboxes returns the mailboxes of a report with their owners, at most one for each store.
 func (d *draft) reportedMailboxes(before *v1.Verifier, c *storev1.ReportVerifier) (all []*v1.VerifyMailbox) {
 	for _, t := range d.userTables {
-		groups := usergroup.From(slice.Find(c.GetMailboxes(), (*v1.VerifyMailbox).GetStore, t.GetStore()).GetGroups())
-		if !groups.Empty() {
+		reported := slice.Find(c.GetMailboxes(), (*v1.VerifyMailbox).GetStore, t.GetStore())
+		if groups := usergroup.From(reported.GetGroups()).OfUsers(); !groups.Empty() {
 			old := slice.Find(before.GetMailboxes(), (*v1.VerifyMailbox).GetStore, t.GetStore())
-			all = append(all, evidence.Locate(old, groups.Bytes(), t, d.env.GetTime()))
+			all = append(all, evidence.Locate(old, groups.Bytes(), cleanTests(reported.GetAccounts()), t, d.env.GetTime()))
 		}
 	}
 	return all
@@ -98,7 +105,7 @@ func (d *draft) followMailboxes(t *v1.UserTable) {
 			if before.GetStore() != t.GetStore() {
 				continue
 			}
-			if after := evidence.Locate(before, before.GetGroups(), t, d.env.GetTime()); after != before {
+			if after := evidence.Locate(before, before.GetGroups(), before.GetAccounts(), t, d.env.GetTime()); after != before {
 				changed := proto.CloneOf(v)
 				changed.Mailboxes[i] = after
 				d.verifiers.put(changed)

@@ -158,7 +158,7 @@ func (h *Host) attempt() checkpart.Attempt {
 	is := checkpart.Attempt{Observes: h.LacksRights || !h.Goals.Acts()}
 	for _, d := range h.States {
 		if users := d.health.Report().GetUsers(); usergroup.On(users.GetGrouping()) {
-			is.Owns = owner(users.GetGrouping(), usergroup.From(users.GetOwned()))
+			is.Owns = owner(users.GetGrouping(), usergroup.TestsOf(users.GetTestAccounts()), usergroup.From(users.GetOwned()))
 		}
 	}
 	return is
@@ -166,13 +166,14 @@ func (h *Host) attempt() checkpart.Attempt {
 
 // owner returns the function for checkpart.Attempt.Owns. A server may drop the domain of a name, so a
 // name must be in an owned group both with and without it.
-func owner(by v1.Grouping, owned usergroup.Set) func(string) bool {
+func owner(by v1.Grouping, tests usergroup.Tests, owned usergroup.Set) func(string) bool {
+	owned = owned.OfUsers() // the test group soon moves on
 	return func(user string) bool {
 		user = strings.ToLower(user)
 		local, _, _ := strings.Cut(user, "@")
-		if by == v1.Grouping_GROUPING_BY_NAME && !owned.Has(usergroup.Of(by, local)) {
+		if by == v1.Grouping_GROUPING_BY_NAME && !owned.Has(tests.Of(by, local)) {
 			return false
 		}
-		return owned.Has(usergroup.Of(by, user))
+		return owned.Has(tests.Of(by, user))
 	}
 }

@@ -2,7 +2,6 @@ package users
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -38,7 +37,7 @@ func (c Cluster) Findings() (f Findings) {
 			f.Outages = append(f.Outages, t.describe(o))
 		}
 		f.Faults = slices.Concat(f.Faults, t.faults(outages), t.failedTests())
-		f.Notes = append(f.Notes, t.untestedFences()...)
+		f.Notes = slices.Concat(f.Notes, t.untestedFences(), t.untestedOwners())
 		switch why := t.progress(); {
 		case why == nil, len(outages) > 0:
 		case t.GetRecovering() && slices.ContainsFunc(t.unreported(), func(h *host) bool { return !node.Live(h.node) }):
@@ -98,6 +97,8 @@ func (t *table) faults(outages []outage) (all []*v1.Reason) {
 			all = append(all, t.withRisk(fault, h.node))
 		case servesWhileDown:
 			all = append(all, t.unheard(h))
+		case h.open == testGroup && t.lost(h): // no user is offline, but the verifiers need that group
+			all = append(all, t.silence(h))
 		case isHeard && !hasOutage:
 			all = append(all, t.brokenLinks(h)...)
 		}
@@ -160,7 +161,7 @@ func (t *table) progress() *v1.Reason {
 		return reasons.With(t.share(reasons.UsersMove, usergroup.All()), cmp.Or(slice.Map(open, t.holds)...))
 	}
 	m := t.plan()
-	left := m.leaving.Or(usergroup.From(t.GetMoving())).Or(usergroup.Union(m.gains))
+	left := m.leaving.Or(usergroup.From(t.GetMoving())).Or(usergroup.Union(m.gains)).OfUsers()
 	if left.Empty() {
 		return nil
 	}
@@ -170,8 +171,8 @@ func (t *table) progress() *v1.Reason {
 // Places returns where a user is served, in each store with groups.
 func (c Cluster) Places(user string) (all []*v1.UserPlace) {
 	for _, t := range slice.Filter(c.inUse(), (*table).on) {
-		group := usergroup.Of(t.GetGrouping(), user)
-		p := &v1.UserPlace{Store: t.GetStore(), Grouping: t.GetGrouping(), Group: fmt.Sprintf("%02x", group)}
+		group := t.tests().Of(t.GetGrouping(), user)
+		p := &v1.UserPlace{Store: t.GetStore(), Grouping: t.GetGrouping(), Group: usergroup.Name(group)}
 		for _, h := range t.hosts {
 			if h.owned.Or(t.serves(h)).Has(group) {
 				p.Node = h.GetNode()
@@ -182,6 +183,11 @@ func (c Cluster) Places(user string) (all []*v1.UserPlace) {
 		for _, o := range t.outages() {
 			if o.groups.Has(group) {
 				p.Offline = o.why
+			}
+		}
+		for _, h := range t.hosts {
+			if groups, why := t.failure(h); group == usergroup.Test && groups.Has(group) { // outages have only users
+				p.Offline = why
 			}
 		}
 		all = append(all, p)

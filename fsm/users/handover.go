@@ -17,8 +17,13 @@ import (
 // readReports takes from each current report which groups are still open.
 func (t *table) readReports() {
 	for _, h := range slice.Filter(t.hosts, t.reported) {
-		h.open = h.owned.Or(usergroup.From(h.report.GetOpen()))
+		h.open = h.owned.Or(t.reportedOpen(h))
 	}
+}
+
+// reportedOpen returns the groups that a host has open. Its agent may not know the newest names in the test group.
+func (t *table) reportedOpen(h *host) set {
+	return t.tests().Convert(usergroup.From(h.report.GetOpen()), usergroup.TestsOf(h.report.GetTestAccounts()))
 }
 
 // route takes groups from their old hosts, once the new host routes them to itself. So a route
@@ -39,11 +44,15 @@ func (t *table) route() {
 // take tells the hosts that have some groups to close them.
 func (t *table) take(groups set) {
 	for _, h := range t.hosts {
-		if !h.owned.And(groups).Empty() {
-			t.await(h)
-		}
-		h.routed, h.owned = h.routed.Without(groups), h.owned.Without(groups)
+		t.takeFrom(h, groups)
 	}
+}
+
+func (t *table) takeFrom(h *host, groups set) {
+	if !h.owned.And(groups).Empty() {
+		t.await(h)
+	}
+	h.routed, h.owned = h.routed.Without(groups), h.owned.Without(groups)
 }
 
 // grant gives each host the groups that are routed to it, and that no other host has open. With the
@@ -66,6 +75,7 @@ func (t *table) grant() {
 	}
 	arrived := t.union(t.serves).Without(t.union(incoming))
 	t.Moving = usergroup.From(t.GetMoving()).Without(arrived).Bytes()
+	t.forgetMoves(t.union(owned).Without(t.union(incoming)))
 }
 
 // serves returns the groups that a host owns, and that its agent has given to Dovecot.
@@ -108,6 +118,7 @@ func (t *table) regroup() {
 		return
 	}
 	t.Grouping, t.Moving, t.MoveTime = by, usergroup.All().Bytes(), timestamppb.New(t.c.Now)
+	t.Tests, t.Moves = nil, nil
 	for _, h := range t.hosts {
 		if h.incoming, h.routed, h.owned = (set{}), (set{}), (set{}); !h.open.Empty() {
 			h.open = usergroup.All()

@@ -46,9 +46,8 @@ func (t *table) beginMoves() {
 	}
 	var batch set
 	if t.mayMove(m) {
-		if h, tests := t.nextTrial(t.pools()); !tests.Empty() {
+		if h, tests := t.nextTrial(t.pools()); h != nil && t.send(tests, h) {
 			t.beginBatch(tests)
-			t.send(tests, h)
 			return
 		}
 		batch = t.batch(m)
@@ -61,20 +60,30 @@ func (t *table) beginMoves() {
 
 // mayMove reports whether a planned move may begin: nothing holds it, and each group is served.
 func (t *table) mayMove(m moves) bool {
-	return m.held == nil && len(m.to) > 0 && m.offline.Empty() && t.union(t.serves).Without(t.union(incoming)) == usergroup.All()
+	return m.held == nil && len(m.to) > 0 && m.offline.Empty() && t.union(t.serves).Without(t.union(incoming)).OfUsers() == usergroup.All()
 }
 
 func (t *table) beginBatch(groups set) {
-	if !groups.Empty() {
+	if groups = groups.OfUsers(); !groups.Empty() {
 		t.Moving, t.MoveTime = groups.Bytes(), timestamppb.New(t.c.Now)
 	}
 }
 
-func (t *table) send(groups set, to *host) {
-	if !groups.Empty() {
-		to.incoming = to.incoming.Or(groups)
-		t.await(to)
+// send begins the move of some groups to a host. It reports whether there was one to begin.
+func (t *table) send(groups set, to *host) bool {
+	if groups.Empty() {
+		return false
 	}
+	if groups = groups.Without(to.incoming).Without(t.barred(to)); groups.Empty() {
+		return false
+	}
+	if groups.Has(usergroup.Test) {
+		t.redirectTests()
+	}
+	t.noteMoves(groups, to)
+	to.incoming = to.incoming.Or(groups)
+	t.await(to)
+	return true
 }
 
 // awaitsStarts reports whether the first owners wait for hosts that start. Otherwise the fastest one would get all groups.

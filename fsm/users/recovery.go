@@ -13,6 +13,7 @@ import (
 
 func (t *table) beginRecovery() {
 	t.Epoch, t.Recovering, t.RecoveryRevision, t.Moving, t.Fence = t.c.Epoch, true, t.c.Revision, nil, nil
+	t.Tests, t.Moves = nil, nil
 	for _, h := range t.hosts {
 		h.incoming, h.routed, h.owned, h.open, h.Off = set{}, set{}, set{}, usergroup.All(), false
 		t.await(h)
@@ -27,10 +28,11 @@ func (t *table) recover() {
 	}
 	t.addPeers()
 	t.Grouping = t.reportedGrouping()
+	t.Tests = t.reportedTests()
 	claimed, done := t.union(t.claims), len(t.unreported()) == 0
 	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && node.Live(n) })
 	lags := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
-	if lags || !slices.ContainsFunc(t.hosts, t.informsRecovery) || claimed != usergroup.All() && (unknown || t.on() && !done) {
+	if lags || !slices.ContainsFunc(t.hosts, t.informsRecovery) || claimed != t.tests().All() && (unknown || t.on() && !done) {
 		return
 	}
 	t.endRecovery()
@@ -40,10 +42,10 @@ func (t *table) endRecovery() {
 	t.Recovering = false
 	for _, h := range t.hosts {
 		if h.open = (set{}); t.reported(h) {
-			h.open = usergroup.From(h.report.GetOpen())
+			h.open = t.reportedOpen(h)
 		}
 		if !h.open.Empty() && h.report.GetGrouping() != t.GetGrouping() {
-			h.open = usergroup.All()
+			h.open = t.tests().All()
 		}
 		if t.on() {
 			h.owned = t.claims(h).Without(t.union(owned))
@@ -71,7 +73,26 @@ func (t *table) claims(h *host) set {
 	if !t.informsRecovery(h) || h.report.GetGrouping() != t.GetGrouping() {
 		return set{}
 	}
-	return usergroup.From(h.report.GetOwned())
+	claimed := usergroup.From(h.report.GetOwned())
+	if usergroup.TestsOf(h.report.GetTestAccounts()) != t.tests() {
+		return claimed.OfUsers()
+	}
+	return claimed.And(t.tests().All())
+}
+
+// reportedTests returns a test group with each name that any host has in it. A further name only takes a user from
+// the hosts that own its home. So the claims to the homes hold, but that to the test group needs all names.
+func (t *table) reportedTests() *v1.TestGroup {
+	if !t.hasSixthSchema() {
+		return nil
+	}
+	var hashes []string
+	for _, h := range slice.Filter(t.hosts, t.reported) {
+		if t.on() && h.report.GetGrouping() == t.GetGrouping() {
+			hashes = append(hashes, h.report.GetTestAccounts()...)
+		}
+	}
+	return &v1.TestGroup{Accounts: usergroup.TestsOf(hashes).Hashes()}
 }
 
 // reportedGrouping returns the safest grouping among the hosts that own something. Without one, groups stay on.

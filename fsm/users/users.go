@@ -31,7 +31,9 @@ type Cluster struct {
 	RolledBack bool
 	// Trials has the changed nodes that a verifier must still prove, each with the groups of the test accounts.
 	Trials map[string]set
-	Now    time.Time
+	// Tests has what the verifiers need, by store. Only Next reads it.
+	Tests map[string]Tests
+	Now   time.Time
 }
 
 // Next returns the next version of the first table that must change, or nil.
@@ -47,8 +49,11 @@ func (c Cluster) Next(f Fencing) *v1.UserTable {
 			t.readReports()
 			t.takeGivenUp()
 			t.regroup()
+			t.withhold()
+			t.separate()
 			t.route()
 			t.grant()
+			t.moveTests()
 			t.beginMoves()
 		}
 		t.beginFence(f)
@@ -142,6 +147,7 @@ func (t *table) union(of func(*host) set) set { return usergroup.Union(slice.Map
 
 func incoming(h *host) set { return h.incoming }
 func owned(h *host) set    { return h.owned }
+func open(h *host) set     { return h.open }
 
 // await makes the reports of a host count only once its agent has applied this change.
 func (t *table) await(h *host) { h.AwaitedVersion = t.next }

@@ -38,12 +38,12 @@ func newSite(by v1.Grouping) *site {
 	for i := range 4 {
 		id := fmt.Sprint("n", i)
 		s.Nodes = append(s.Nodes, &v1.Node{
-			Id: id, Instance: id, State: v1.NodeState_NODE_STATE_UP, Capacity: 100,
+			Id: id, Instance: id, State: v1.NodeState_NODE_STATE_UP, Capacity: 100, AgentCapability: separatingAgent,
 			Claims:      &v1.NodeClaims{Services: []*v1.ServiceClaim{{Name: "imap", Daemon: "dovecot", Storage: "nfs"}}},
 			Assignments: []*v1.Assignment{{Service: "imap", Pool: "mailbox", Wanted: v1.Wanted_WANTED_SERVING}},
 			Reports:     []*v1.ServiceReport{{Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING}},
 			Daemons: []*v1.DaemonReport{{
-				Name: "dovecot", Software: "dovecot", Users: &v1.UserReport{Store: "nfs", Ticket: id, Address: id, CanFence: true, Guard: &v1.UserGuard{Proven: true}},
+				Name: "dovecot", Software: "dovecot", Users: &v1.UserReport{Store: "nfs", Ticket: id, Address: id, CanFence: true, Guard: &v1.UserGuard{Proven: true, SeparatesTests: true}},
 			}},
 		})
 		s.report(i).Reaches = map[string]bool{"n0": true, "n1": true, "n2": true, "n3": true}
@@ -68,6 +68,7 @@ func (s *site) step() bool {
 				r.Answers[h.GetTicket()] = s.answers
 			} else if h.GetTicket() == r.GetTicket() && !t.GetRecovering() {
 				r.Grouping, r.Owned, r.Open, r.Peers = t.GetGrouping(), h.GetOwned(), h.GetOwned(), slice.Map(t.GetHosts(), usergroup.Peer)
+				r.TestAccounts = t.GetTests().GetAccounts()
 			}
 		}
 	}

@@ -15,8 +15,15 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// mailUsers are the users of each store.
-var mailUsers = func() (all []string) {
+// mailUsers returns the users of each store.
+func (w *world) mailUsers() []string {
+	if w.story.Cluster.Outside {
+		return append(slices.Clone(usualUsers), verifiersNeighbour)
+	}
+	return usualUsers
+}
+
+var usualUsers = func() (all []string) {
 	for i := range 48 {
 		all = append(all, fmt.Sprintf("u%d@d%d.test", i, i/2))
 	}
@@ -27,6 +34,7 @@ var mailUsers = func() (all []string) {
 type userFiles struct {
 	routes usergroup.Routes
 	by     v1.Grouping
+	tests  usergroup.Tests
 	owned  usergroup.Set
 }
 
@@ -34,6 +42,8 @@ type userFiles struct {
 type mailProcess struct {
 	judge.Opening
 	ends time.Time
+	// kicked is true once the agent has asked it to end.
+	kicked bool
 }
 
 // dovecot is the driver of imap in a story with `users`.
@@ -81,8 +91,8 @@ func (r dovecot) Route(ctx context.Context, routes usergroup.Routes) error {
 	return r.write(ctx, func(f *userFiles) { f.routes = routes })
 }
 
-func (r dovecot) Own(ctx context.Context, by v1.Grouping, groups usergroup.Set) error {
-	return r.write(ctx, func(f *userFiles) { f.by, f.owned = by, groups })
+func (r dovecot) Own(ctx context.Context, by v1.Grouping, tests usergroup.Tests, groups usergroup.Set) error {
+	return r.write(ctx, func(f *userFiles) { f.by, f.tests, f.owned = by, tests, groups })
 }
 
 // Release lets some processes take seconds, as deliveries do.
@@ -90,15 +100,16 @@ func (r dovecot) Release(_ context.Context, by v1.Grouping, end usergroup.Set) (
 	err := r.do(func(d *mailDaemon) error {
 		d.endProcesses()
 		for user, p := range d.processes {
-			group := usergroup.Of(by, user)
+			group := d.written.tests.Of(by, user)
 			if open = open.With(group); end.Has(group) && p.ends.IsZero() {
 				p.ends = time.Now().Add([]time.Duration{0, 0, 0, 4 * time.Second}[d.h.w.rng.IntN(4)])
+				p.kicked = true
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		open = usergroup.All()
+		open = usergroup.All().With(usergroup.Test)
 	}
 	return open, err
 }
@@ -113,7 +124,7 @@ func (d *mailDaemon) endProcesses() {
 func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	_ = r.do(func(d *mailDaemon) error { // an agent that is gone needs no answer
 		d.barred = d.h.has(unguarded) || d.barred && !d.up
-		if guard = (&v1.UserGuard{Proven: d.up}); d.h.has(unguarded) {
+		if guard = (&v1.UserGuard{Proven: d.up, SeparatesTests: true}); d.h.has(unguarded) {
 			guard = &v1.UserGuard{Fault: "a line is missing"}
 		}
 		return nil
@@ -169,7 +180,15 @@ func (d *mailDaemon) unfit() bool {
 // opens reports whether the files let a user in, and on what terms.
 func (d *mailDaemon) opens(user string) (judge.Opening, bool) {
 	p := d.processes[user]
-	return judge.Opening{Node: d.h.ID, Alone: usergroup.On(d.files.by) || p != nil && p.Alone}, d.running && d.files.owned.Has(usergroup.Of(d.files.by, user))
+	return judge.Opening{Node: d.h.ID, Alone: usergroup.On(d.files.by) || p != nil && p.Alone}, d.running && d.files.owned.Has(d.files.tests.Of(d.files.by, user))
+}
+
+// startProcess opens a mailbox. A verifier soon logs out, and all other users stay.
+func (d *mailDaemon) startProcess(user string, how judge.Opening) {
+	d.processes[user] = &mailProcess{Opening: how}
+	if d.h.w.isVerifier(user) {
+		d.processes[user].ends = time.Now().Add(time.Second)
+	}
 }
 
 // login follows the routes from a host, and opens the mailbox where they end.
@@ -177,17 +196,17 @@ func (d *mailDaemon) login(user string) (_ judge.Login, route []string) {
 	for hop := range d.h.w.hosts {
 		route = append(route, d.h.ID)
 		routes := &d.files.routes
-		group := usergroup.Of(routes.By, user)
+		group := routes.Tests.Of(routes.By, user)
 		switch how, opens := d.opens(user); {
 		case !d.greetsPeers(), hop > 0 && d.grouping == 0: // the ports for peers come with the guard
 			return judge.LoginFails, route
 		case d.grouping == 0 && !d.lacksStore(): // the agent writes the guard only after the first files
-			d.processes[user] = &mailProcess{Opening: how}
+			d.startProcess(user, how)
 			return judge.LoginWorks, route
 		case routes.To[group] != "":
 			d = d.h.w.dovecotAt(routes.To[group])
 		case opens && !d.lacksStore():
-			d.processes[user] = &mailProcess{Opening: how}
+			d.startProcess(user, how)
 			return judge.LoginWorks, route
 		case routes.Wait.Has(group):
 			return judge.LoginWaits, route

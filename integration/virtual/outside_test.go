@@ -32,7 +32,11 @@ const (
 	verifierInterval = 15 * time.Second
 	// verifierUser is the only account of the verifier. It is one of mailUsers.
 	verifierUser = "u0@d0.test"
+	// verifiersNeighbour has a hash of the same group, by name and by domain.
+	verifiersNeighbour = "n526@d0.test"
 )
+
+func (w *world) isVerifier(user string) bool { return w.story.Cluster.Outside && user == verifierUser }
 
 // watchFromOutside starts a verifier, and a second HAProxy with a renderer that reports.
 func (w *world) watchFromOutside() {

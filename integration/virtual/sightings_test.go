@@ -123,12 +123,18 @@ func (s sights) addClients(look *judge.Observation) {
 	}
 	logins := map[judge.Login]string{judge.LoginWorks: "work", judge.LoginWaits: "wait", judge.LoginFails: "fail", judge.LoginLoops: "loop"}
 	for _, u := range look.Users {
-		if !u.NoHost {
+		subject := "users"
+		if u.IsVerifier {
+			subject = "test-account"
+		} else if !u.NoHost {
 			s.add("logins", logins[u.Login])
+		}
+		if u.Kicked {
+			s.add("kicked")
 		}
 		for _, o := range u.Open {
 			if o.Alone {
-				s.add("users", o.Node)
+				s.add(subject, o.Node)
 			}
 		}
 	}

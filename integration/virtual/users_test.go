@@ -31,7 +31,7 @@ func fenceFault(how string) fault { return fault("its fence: " + how) }
 
 var fenceFaults = []fault{fenceFault("exit"), fenceFault("hang"), fenceFault("late"), fenceFault("killed"), fenceFault("slow")}
 
-var groupings = []v1.Grouping{v1.Grouping_GROUPING_BY_NAME, v1.Grouping_GROUPING_BY_DOMAIN}
+const byDomain = v1.Grouping_GROUPING_BY_DOMAIN
 
 // observeUsers lets each user log in through each host that takes clients.
 func (w *world) observeUsers(look *judge.Observation) {
@@ -41,10 +41,11 @@ func (w *world) observeUsers(look *judge.Observation) {
 	for _, store := range w.story.Stores() {
 		hosts := slice.Filter(w.hosts, func(h *host) bool { return h.Store == store })
 		doors := slice.Filter(hosts, func(h *host) bool { return w.inPool(h, "imap") && h.daemon("imap").accepts() })
-		for _, name := range mailUsers {
+		hasDomains := slices.ContainsFunc(hosts, func(h *host) bool { return h.daemon("imap").grouping == byDomain })
+		for _, name := range w.mailUsers() {
 			u := judge.User{Name: name, Store: store, NoHost: len(doors) == 0, Stops: map[string]judge.Stop{}}
-			u.WithVerifier = slices.ContainsFunc(groupings, func(by v1.Grouping) bool { return usergroup.Of(by, name) == usergroup.Of(by, verifierUser) })
-			u.IsVerifier = name == verifierUser
+			u.IsVerifier = w.isVerifier(name)
+			u.WithVerifier = u.IsVerifier || hasDomains && usergroup.Of(byDomain, name) == usergroup.Of(byDomain, verifierUser)
 			for _, h := range doors {
 				login, route := h.daemon("imap").login(name)
 				if login > u.Login {
@@ -58,7 +59,7 @@ func (w *world) observeUsers(look *judge.Observation) {
 				if how, opens := h.daemon("imap").opens(name); opens {
 					u.Open = append(u.Open, how)
 				} else if p := h.daemon("imap").processes[name]; p != nil {
-					u.Open = append(u.Open, p.Opening)
+					u.Open, u.Kicked = append(u.Open, p.Opening), u.Kicked || p.kicked
 				}
 				if h.old.disk < h.disks && slices.Contains(h.old.users, name) {
 					u.Open = append(u.Open, judge.Opening{Node: "old " + h.ID, Alone: true})
@@ -80,7 +81,7 @@ type oldMachine struct {
 // giveUp notes the users of a host that a new machine is about to replace.
 func (h *host) giveUp() {
 	if h.w.story.Cluster.Users != "" {
-		h.old = oldMachine{disk: h.disks, users: slice.Filter(mailUsers, func(name string) bool {
+		h.old = oldMachine{disk: h.disks, users: slice.Filter(h.w.mailUsers(), func(name string) bool {
 			how, opens := h.daemon("imap").opens(name)
 			return opens && how.Alone
 		})}

@@ -2,8 +2,8 @@
 // deliver, a balancer that cannot use the node, or a verifier that fails. Evidence makes status not OK,
 // and new evidence after a change holds planned work.
 //
-// Apply stores a verifier's round with [AddRound] and [NoteOwners], and the evidence that is older than
-// planned work with [Reports.Known].
+// Apply stores a verifier's round with [AddRound], [NoteOwners] and [NoteVisits], and the evidence that is
+// older than planned work with [Reports.Known].
 // Package server/status/review draws the conclusions. The package is frozen: a change of
 // its results needs a schema. It is pure. It must not know grades, placement or traffic, and they must not
 // read it. To add a source, extend [Reports.List].

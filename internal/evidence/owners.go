@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/node"
@@ -15,17 +16,30 @@ import (
 // With `users`, each node passes a verifier's sessions to the one node that owns its mailbox. So a round
 // tests that owner's work on mailboxes, and only the way through the others.
 
-// Locate returns a mailbox with the owner that a table gives it. If nothing has changed, it returns before,
-// which may be nil.
-func Locate(before *v1.VerifyMailbox, groups []byte, t *v1.UserTable, now *timestamppb.Timestamp) *v1.VerifyMailbox {
-	after := &v1.VerifyMailbox{Store: t.GetStore(), Groups: groups, ChangeTime: now}
+// Locate returns a mailbox with the owner that a table gives it. If it has accounts, the table also gives it its
+// groups. If nothing has changed, it returns before, which may be nil.
+func Locate(before *v1.VerifyMailbox, groups []byte, accounts []string, t *v1.UserTable, now *timestamppb.Timestamp) *v1.VerifyMailbox {
+	if len(accounts) > 0 {
+		var current usergroup.Set
+		for _, hash := range accounts {
+			current = current.With(usergroup.TestsIn(t).OfHash(hash))
+		}
+		groups = current.Bytes()
+	}
+	after := &v1.VerifyMailbox{Store: t.GetStore(), Groups: groups, Accounts: accounts, ChangeTime: now}
 	for _, h := range t.GetHosts() {
 		ownsAll := usergroup.From(groups).Without(usergroup.From(h.GetOwned())).Empty()
 		if ownsAll && usergroup.On(t.GetGrouping()) && !t.GetRecovering() {
 			after.OwnerNode = h.GetNode()
 		}
 	}
+	if Visits(after) { // otherwise no further round could end the failure of an owner
+		after.Visited = keptOwners(before.GetVisited(), t)
+	}
 	if before != nil && before.GetOwnerNode() == after.GetOwnerNode() && slices.Equal(before.GetGroups(), groups) {
+		after.ChangeTime = before.GetChangeTime()
+	}
+	if proto.Equal(before, after) {
 		return before
 	}
 	return after

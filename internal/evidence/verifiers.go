@@ -11,7 +11,8 @@ import (
 // FailuresInARow is how many rounds of a verifier must fail before status is not OK.
 const FailuresInARow = 2
 
-// FailedPaths returns the paths of a verifier that have failed in at least so many rounds in a row.
+// FailedPaths returns the paths of a verifier that have failed in at least so many rounds in a row,
+// and the owners that failed at their last visit.
 func (r Reports) FailedPaths(v *v1.Verifier, rounds uint32) (all List) {
 	for _, p := range v.GetPaths() {
 		last := p.GetLast()
@@ -35,7 +36,7 @@ func (r Reports) FailedPaths(v *v1.Verifier, rounds uint32) (all List) {
 		}
 		all = append(all, i)
 	}
-	return all
+	return append(all, r.failedOwners(v, all)...)
 }
 
 // PathKey returns the key of one kind of evidence about a path.

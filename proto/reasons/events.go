@@ -96,7 +96,7 @@ var kindTexts = map[string]string{
 	"authority.exported":          `the recovery file of the certificate authority was written`,
 	"token.created":               `join token {{.token}} was created; {{plural .count .kind}} can join with it until {{.until}}`,
 	"users.regrouped":             `on store {{.store}}, {{if eq .grouping "off"}}every node may now open the mailboxes of every user{{else}}only one node now opens the mailboxes of each {{if eq .grouping "by_domain"}}domain{{else}}user{{end}}{{end}}`,
-	"users.moved":                 `{{.node}} got {{plural .count "group"}} of users`,
+	"users.moved":                 `{{.node}} got {{plural .count "group"}} of users{{with .from}} from {{.}}{{end}}` + whyUsersMoved + `{{with .groups}}: {{.}}{{end}}`,
 	"fence.ordered":               `{{.by}} was told to power {{.node}} off`,
 	"fence.done":                  `{{.node}} was powered off`,
 	"fence.failed":                `{{.node}} could not be powered off`,
@@ -206,3 +206,8 @@ var eventCodes = func() map[string]string {
 func EventCode(kind string) string {
 	return "EVENT_" + strings.ToUpper(strings.ReplaceAll(kind, ".", "_"))
 }
+
+const whyUsersMoved = `{{if eq .cause "no_owner"}}, which had no owner{{else if eq .cause "off"}}, which is off` +
+	`{{else if eq .cause "fault"}}, which fails` +
+	`{{else if eq .cause "drain"}}, which must give up its users{{else if eq .cause "trial"}}, so that a verifier can test it` +
+	`{{else if eq .cause "shares"}}, to even out the shares{{end}}`

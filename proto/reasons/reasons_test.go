@@ -50,6 +50,7 @@ var samples = map[string]string{
 	"POOL_AT_MAX needed": "7", "POOL_SCALES most": "5", "POOL_MAY_SHRINK least": "2", "ABOVE_TARGET percent": "152", "ABOVE_TARGET ready": "3", "SIZE_GIVEN_AWAY to": "mx",
 
 	"ALSO_RUNS_TASK service": "housekeeping", "ALWAYS_ON_NEEDS_POOL service": "smtp-outbound", "EFFECT_TASK_WAITS services": "housekeeping",
+	"OWNERS_UNTESTED cause": "config", "EVENT_USERS_MOVED groups": "08-0a 8b", "EVENT_USERS_MOVED from": "mail-1", "EVENT_USERS_MOVED cause": "drain",
 	"HOST missing": leftOut, "SIMILAR_NAMES similar": "mail-01",
 
 	"NODE label": "zone", "NODE values": "a1", "NODE has": "a2", "STORE label": "zone", "STORE value": "b7", "STORE values": "a1,a2",

@@ -5,6 +5,7 @@ const (
 	VerifyFails     = "VERIFY_FAILS"
 	VerifyNotTried  = "VERIFY_NOT_TRIED"
 	VerifyAwaited   = "VERIFY_AWAITED"
+	OwnersUntested  = "OWNERS_UNTESTED"
 	VerifierFailing = "VERIFIER_FAILING"
 	VerifierSilent  = "VERIFIER_SILENT"
 	VerifierExists  = "VERIFIER_EXISTS"
@@ -31,6 +32,10 @@ var verifierTexts = map[string]string{
 	VerifyAwaited: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits until a test message of the verifier {{.verifier}} ` +
 		`has passed through {{.node}}{{if .mailbox}} into a test mailbox on that node; the node gets its other users afterwards{{end}}` + withAnswer +
 		"{{if .stuck}}; fix: repair that" + ifVerifierIsWrong + "{{end}}",
+	OwnersUntested: `a verifier tests only one of the nodes that own the users of store {{.store}}, because on {{list .nodes}}, ` +
+		`{{if eq .cause "agent"}}the agent is too old; fix: upgrade it` +
+		"{{else if eq .cause \"config\"}}Dovecot has not read Roster's newest config; fix: run `roster agent check` there, and then `doveadm reload`" +
+		`{{else}}a process may still use the test account; fix: close the account's other sessions, or wait until doveadm has ended{{end}}`,
 	VerifierFailing: `the verifier {{.verifier}} cannot test mail` + withAnswer + fixVerifier,
 	VerifierSilent:  `the verifier {{.verifier}} has not reported since {{.since}}` + fixVerifier,
 	VerifierExists:  "{{.identity}} already uses the verifier name {{.verifier}}; fix: choose another --name, or run `roster verify forget {{.verifier}}`",

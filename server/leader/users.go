@@ -30,11 +30,12 @@ func (l *Loop) MoveUsers(ctx context.Context, members Members) error {
 		topology, now := l.cfg.Timings.Over(state.Effective()), l.cfg.Now()
 		users := planner.Cluster(state, topology, now).Users()
 		users.Trials = review.Trials(state)
+		users.Tests = review.Tests(state, now)
 		next := users.Next(whatif.Fencing{
 			Age:             began.Sub(fenced),
 			NeededForQuorum: newMaintenanceView(ctx, state, topology, members, now).site.NeededForQuorum,
 		})
-		if next != nil || slices.ContainsFunc(state.UserTables(), func(t *v1.UserTable) bool { return len(t.GetMoving()) > 0 }) {
+		if next != nil || slices.ContainsFunc(state.UserTables(), loginsWait) {
 			rest = min(max(l.cfg.Tick/5, 3*time.Since(began)), l.cfg.Tick)
 		}
 		if next == nil {
@@ -48,3 +49,6 @@ func (l *Loop) MoveUsers(ctx context.Context, members Members) error {
 	}
 	return ctx.Err()
 }
+
+// loginsWait reports whether a planned move of a table has not ended.
+func loginsWait(t *v1.UserTable) bool { return len(t.GetMoving()) > 0 || t.GetTests().GetVisiting() }

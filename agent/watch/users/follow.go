@@ -36,7 +36,7 @@ func (k *Keeper) follow(ctx context.Context) (err error) {
 			return err
 		}
 		k.disconnect(before, s.Table)
-		err = k.release(ctx, usergroup.Local(k.own(s.Table)))
+		err = k.release(ctx, k.spared(s.Table))
 	} else {
 		err = k.routeNobody(ctx)
 	}
@@ -63,21 +63,24 @@ func (k *Keeper) routeNobody(ctx context.Context) error {
 // it does not own, unless that login waits: new groups come first, and old ones go last.
 func (k *Keeper) write(ctx context.Context, t *v1.UserTable) error {
 	s, by, owned := &k.state, t.GetGrouping(), usergroup.From(k.own(t).GetOwned())
-	if by == s.Grouping && !owned.Without(s.Owned).Empty() {
-		if err := k.cfg.Server.Own(ctx, by, owned.Or(s.Owned)); err != nil {
+	tests := usergroup.TestsIn(t)
+	gains := !owned.Without(s.Owned).Empty() || tests != s.Tests
+	if by == s.Grouping && gains {
+		if err := k.cfg.Server.Own(ctx, by, tests, owned.Or(s.Owned)); err != nil {
 			return err
 		}
 	}
 	if err := k.cfg.Server.Route(ctx, routes(t, k.own(t))); err != nil {
 		return err
 	}
-	if err := k.cfg.Server.Own(ctx, by, owned); err != nil {
+	if err := k.cfg.Server.Own(ctx, by, tests, owned); err != nil {
 		return err
 	}
+	s.Open, s.Tests = tests.Convert(s.Open, s.Tests), tests
 	if by != s.Grouping {
-		s.Open = usergroup.All()
+		s.Open = tests.All()
 	}
-	if owned != s.Owned && usergroup.On(by) {
+	if owned.OfUsers() != s.Owned.OfUsers() && usergroup.On(by) {
 		k.cfg.Logger.Info("groups of users", "owned", owned.Len(), "version", t.GetVersion())
 	}
 	if s.Grouping, s.Peers, s.Owned, s.Confirmed = by, nil, owned, true; usergroup.On(by) {
@@ -88,12 +91,12 @@ func (k *Keeper) write(ctx context.Context, t *v1.UserTable) error {
 
 // routes returns the routes of one host.
 func routes(t *v1.UserTable, own *v1.UserHost) usergroup.Routes {
-	r := usergroup.Routes{By: t.GetGrouping()}
+	r := usergroup.Routes{By: t.GetGrouping(), Tests: usergroup.TestsIn(t), WantsTests: t.GetTests() != nil}
 	r.Wait = usergroup.Local(own).Or(usergroup.From(t.GetMoving())).Without(usergroup.From(own.GetOwned()))
 	for _, h := range t.GetHosts() {
 		there := usergroup.From(h.GetRouted()).Without(usergroup.Local(own))
-		for group := range there.Groups() {
-			if h.GetAddress() != own.GetAddress() { // a machine that this one has replaced
+		for group := range r.To {
+			if there.Has(group) && h.GetAddress() != own.GetAddress() { // a machine that this one has replaced
 				r.To[group] = h.GetAddress()
 			}
 		}
@@ -102,18 +105,28 @@ func routes(t *v1.UserTable, own *v1.UserHost) usergroup.Routes {
 	return r
 }
 
-// release ends the processes of the groups that this host neither owns nor gets. Without the guard, any
+// spared returns the groups whose processes may go on: those that this host gets, and the test group in a visit.
+// A process of an unknown user counts for every group, and may be a backup that a visit must not end.
+func (k *Keeper) spared(t *v1.UserTable) usergroup.Set {
+	groups := usergroup.Local(k.own(t))
+	if t.GetTests().GetVisiting() {
+		groups = groups.With(usergroup.Test)
+	}
+	return groups
+}
+
+// release ends the processes of the groups that this host neither owns nor spares. Without the guard, any
 // group can have new ones.
-func (k *Keeper) release(ctx context.Context, local usergroup.Set) error {
+func (k *Keeper) release(ctx context.Context, spared usergroup.Set) error {
 	s := &k.state
 	left := s.Open.Without(s.Owned)
 	if usergroup.Fault(s.Guard, s.Grouping).Cause != "" {
-		left = usergroup.All().Without(s.Owned)
+		left = s.Tests.All().Without(s.Owned)
 	}
 	if left.Empty() {
 		return nil
 	}
-	end := left.Without(local)
+	end := left.Without(spared)
 	if !k.cfg.Acts() {
 		end = usergroup.Set{}
 	}

@@ -52,7 +52,7 @@ func (k *Keeper) closeAll(ctx context.Context) error {
 	if err := s.save(k.cfg); err != nil {
 		return err
 	}
-	if err := k.cfg.Server.Own(ctx, s.Grouping, usergroup.Set{}); err != nil {
+	if err := k.cfg.Server.Own(ctx, s.Grouping, s.Tests, usergroup.Set{}); err != nil {
 		return err
 	}
 	s.Owned = usergroup.Set{}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"roster/agent/host/jsonfile"
 	"roster/internal/slice"
@@ -18,6 +19,10 @@ const (
 	stateFile  = "state.json"
 	memoryFile = "users.json"
 )
+
+// withTests ends the boot id in a state with a test group. The agent of 0.5.0 would follow the stored table, and
+// open the test accounts with the other users of their groups. With this id, it starts as after a boot.
+const withTests = "+tests"
 
 // memory outlasts a boot. A restored cluster must learn its grouping and its peers.
 type memory struct {
@@ -39,7 +44,9 @@ type state struct {
 	Epoch, Version uint64
 	Confirmed      bool
 	Owned, Open    usergroup.Set
-	Guard          *v1.UserGuard
+	// Tests has the names in the test group of those two sets.
+	Tests usergroup.Tests `json:",omitempty"`
+	Guard *v1.UserGuard
 	// Leaves is true once the host has begun to give its groups up. The next process gets a new ticket, as after a boot.
 	Leaves bool `json:",omitempty"`
 
@@ -49,7 +56,7 @@ type state struct {
 
 // load returns the stored state. Without one, any user may have a process here.
 func load(cfg Config) (s state) {
-	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || s.BootID != cfg.BootID || s.Leaves || s.ofOtherHost(cfg.Node) {
+	if err := jsonfile.Read(filepath.Join(cfg.RunDir, stateFile), &s); err != nil || s.Ticket == "" || strings.TrimSuffix(s.BootID, withTests) != cfg.BootID || s.Leaves || s.ofOtherHost(cfg.Node) {
 		s = state{memory: recall(cfg.DataDir), BootID: cfg.BootID, Ticket: rand.Text(), Open: usergroup.All()}
 	}
 	s.saved = map[string]string{}
@@ -64,6 +71,15 @@ func (s *state) ofOtherHost(node string) bool {
 	return holder != nil && holder.GetNode() != node && named != nil
 }
 
+// reported returns the groups for a report. The members of a restored cluster may not know the test group.
+// For them, a host owns a group only together with its test accounts, and has it open if it has those open.
+func (s *state) reported() (tests usergroup.Tests, owned, open usergroup.Set) {
+	if s.Newest.GetRecovering() && s.Newest.GetTests() == nil {
+		return tests, s.Tests.Whole(s.Owned), tests.Convert(s.Open, s.Tests)
+	}
+	return s.Tests, s.Owned, s.Open
+}
+
 func recall(dataDir string) (m memory) {
 	_ = jsonfile.Read(filepath.Join(dataDir, memoryFile), &m) // the next table replaces a damaged file
 	return m
@@ -75,6 +91,10 @@ func Grouping(dataDir string) v1.Grouping { return recall(dataDir).Grouping }
 // save writes the state if it has changed. A full disk must not keep the host from closing its groups,
 // so the memory is only tried.
 func (s *state) save(cfg Config) error {
+	s.BootID = cfg.BootID
+	if s.Tests != "" || usergroup.TestsIn(s.Table) != "" {
+		s.BootID += withTests
+	}
 	_ = s.write(cfg.DataDir, memoryFile, s.memory)
 	return s.write(cfg.RunDir, stateFile, s)
 }

@@ -227,7 +227,8 @@ func (k *Keeper) publish(err error) {
 		k.confirmed, k.applied = s.Confirmed, s.Table
 		k.addresses = s.Addresses
 		r.Epoch, r.Version, r.Grouping, r.Peers = s.Epoch, s.Version, s.Grouping, s.Peers
-		r.Owned, r.Open = s.Owned.Bytes(), s.Open.Bytes()
+		tests, owned, open := s.reported()
+		r.TestAccounts, r.Owned, r.Open = tests.Hashes(), owned.Bytes(), open.Bytes()
 		r.Error, r.ErrorDiagnosis = diagnosis.Of(err).Stored()
 	})
 }

@@ -20,20 +20,20 @@ type host struct {
 	stop func()
 
 	sync.Mutex
-	set          *v1.AssignmentSet
-	owned        usergroup.Set
-	guard        *v1.UserGuard
-	review       usergroup.Review
-	last         *v1.UserReport
-	needed       bool
-	closed       error
-	disconnected []string
-	admitted     []string
-	stuck        usergroup.Set
-	noFirewall   error
-	unknown      error
-	fences       int
-	hangs        bool
+	set           *v1.AssignmentSet
+	owned         usergroup.Set
+	guard         *v1.UserGuard
+	review        usergroup.Review
+	last          *v1.UserReport
+	needed        bool
+	closed        error
+	disconnected  []string
+	admitted      []string
+	stuck, ending usergroup.Set
+	noFirewall    error
+	unknown       error
+	fences        int
+	hangs         bool
 	// routing is how long Route takes.
 	routing time.Duration
 
@@ -60,13 +60,13 @@ func (h *host) Route(ctx context.Context, _ usergroup.Routes) error {
 	return nil
 }
 
-func (h *host) Own(_ context.Context, _ v1.Grouping, groups usergroup.Set) error {
+func (h *host) Own(_ context.Context, _ v1.Grouping, _ usergroup.Tests, groups usergroup.Set) error {
 	h.with(func() { h.owned = groups })
 	return nil
 }
 
-func (h *host) Release(context.Context, v1.Grouping, usergroup.Set) (open usergroup.Set, _ error) {
-	h.with(func() { open = h.stuck })
+func (h *host) Release(_ context.Context, _ v1.Grouping, end usergroup.Set) (open usergroup.Set, _ error) {
+	h.with(func() { open, h.ending = h.stuck, end })
 	return open, nil
 }
 

@@ -12,6 +12,8 @@ type outsideState struct {
 	// verifiedWork is true if a verifier has run since the current maintenance began. calmWork is true if
 	// no host or member has had a fault since, and the operator has given no other order.
 	verifiedWork, calmWork bool
+	// suspects have had the test mailbox during a fault, and not since.
+	suspects []string
 }
 
 func (c *checker) outside() {
@@ -28,9 +30,24 @@ func (c *checker) outside() {
 	c.spreadsUnseenFault()
 	c.usersOfBrokenHosts()
 
-	faults := c.while(Rounds, "faults", c.look.Faults || !c.quiet(sortedKeys(c.look.Hosts)...))
+	hasFaults := c.look.Faults || !c.quiet(sortedKeys(c.look.Hosts)...)
+	c.noteSuspects(hasFaults)
+	faults := c.while(Rounds, "faults", hasFaults || len(c.suspects) > 0)
 	if c.said != nil && c.said.FailsFromOutside && !c.excused(faults, blind) {
 		c.breaks(RuleStatus, "false-alarm", "nothing has failed, and status says: %s", c.said.Text)
+	}
+}
+
+// noteSuspects follows the owners that a verifier may have seen failing. Only its next visit can show their repair.
+func (c *checker) noteSuspects(hasFaults bool) {
+	c.suspects = slices.DeleteFunc(c.suspects, func(node string) bool {
+		hasUsers := slices.ContainsFunc(c.look.Users, func(u User) bool { return u.isOpenOn(node) })
+		return c.opensTestMailbox(node) || !hasUsers && !hasFaults
+	})
+	for _, node := range sortedKeys(c.look.Hosts) {
+		if hasFaults && c.opensTestMailbox(node) {
+			c.suspects = append(c.suspects, node)
+		}
 	}
 }
 
@@ -66,7 +83,7 @@ func (u User) isOpenOn(node string) bool {
 }
 
 // usersOfBrokenHosts judges who has a mailbox on a host that the work has broken. Beside a verifier, that
-// is only the group of its account, unless the others have needed that host.
+// is only its account, unless the others have needed that host.
 func (c *checker) usersOfBrokenHosts() {
 	m := c.look.Maintenance
 	if !m.Active || !c.verifiedWork {

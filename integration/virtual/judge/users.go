@@ -19,8 +19,10 @@ type User struct {
 	Route []string
 	// NoHost is true if no host takes clients, so that no login was tried.
 	NoHost bool
-	// IsVerifier is true for the account of a verifier. WithVerifier is true for the users who may be in its group.
+	// IsVerifier is true for the account of a verifier. WithVerifier is true for the users who must move with it.
 	IsVerifier, WithVerifier bool
+	// Kicked is true while an agent ends a session of the user.
+	Kicked bool
 	// Stops has the logins that do not work, by the host at which they enter.
 	Stops map[string]Stop
 }
@@ -83,7 +85,9 @@ func (c *checker) users() {
 		if u.Login == LoginLoops {
 			c.breaks(RuleUsers, "loop", "the routes of %s form a loop", u.Name)
 		}
-		c.login(u)
+		if !u.IsVerifier { // its failures count only through the verifier's reports
+			c.login(u)
+		}
 	}
 	c.dovecots()
 	c.replaced = nil

@@ -20,6 +20,9 @@ const RoutesFile = "quota-routes"
 type Routes struct {
 	By v1.Grouping
 	To [usergroup.Count]string
+	// TestsTo is the address for the names in Tests.
+	Tests   usergroup.Tests `json:",omitempty"`
+	TestsTo string          `json:",omitempty"`
 }
 
 func readRoutes(dir string) (r Routes, changed time.Time, err error) {
@@ -41,8 +44,12 @@ var tag = regexp.MustCompile(`\+[^@]*`)
 // nodesFor returns the node of a recipient under Dovecot's default rules for names, and all other nodes.
 func (r *Routes) nodesFor(recipient string) (likely string, others []string) {
 	user := strings.ToLower(tag.ReplaceAllString(recipient, ""))
-	likely = r.To[usergroup.Of(r.By, user)]
-	for _, address := range r.To {
+	to := r.To[:]
+	if r.Tests != "" {
+		to = append(to, r.TestsTo)
+	}
+	likely = to[r.Tests.Of(r.By, user)]
+	for _, address := range to {
 		if address != likely && !slices.Contains(others, address) {
 			others = append(others, address)
 		}

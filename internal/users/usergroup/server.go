@@ -14,12 +14,12 @@ import (
 type Server interface {
 	// Route replaces the routes. It returns once every new login follows them.
 	Route(ctx context.Context, routes Routes) error
-	// Own replaces the groups that the server may open. It returns once Release would find every
-	// process that the old groups have let in.
-	Own(ctx context.Context, by v1.Grouping, groups Set) error
+	// Own replaces the groups that the server may open, and the names in the test group. It returns once
+	// Release would find every process that the old groups have let in.
+	Own(ctx context.Context, by v1.Grouping, tests Tests, groups Set) error
 	// Release asks the processes of the groups in end to finish, and does not wait for them. It
 	// returns the groups that this host may still write to, also with an error. A process of an unknown
-	// user counts for all.
+	// user counts for all. The test group has the names of the last Own.
 	Release(ctx context.Context, by v1.Grouping, end Set) (open Set, err error)
 	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
 	// It is called once a second, and repeats its last answer until something has changed.
@@ -35,8 +35,11 @@ type Server interface {
 // Routes says where the sessions of each group go.
 type Routes struct {
 	By v1.Grouping
-	// To has the address of another host, as in UserReport, or "" for this one.
-	To [Count]string
+	// Tests has the names in the test group. WantsTests is true if it has some, or should get some.
+	Tests      Tests
+	WantsTests bool
+	// To has the address of another host, as in UserReport, or "" for this one. The last is for the test group.
+	To [Count + 1]string
 	// Wait has the groups that this host is about to own. Their logins wait.
 	Wait Set
 }

@@ -1,19 +1,31 @@
 package usergroup
 
 import (
+	"encoding/json"
+	"fmt"
 	"iter"
 	"math/bits"
+	"strings"
+
+	"roster/internal/slice"
 )
 
-// Set is a set of groups.
-type Set [Count / 8]byte
+// Set is a set of groups. It can have the group [Test], but does not count or list it.
+type Set [Count/8 + 1]byte
 
-// All returns the set of all groups.
-func All() Set { return Set{}.combine(Set{}, func(byte, byte) byte { return 0xff }) }
+// All returns the set of all groups, without the test group.
+func All() Set { return Set{}.combine(Set{}, func(byte, byte) byte { return 0xff }).OfUsers() }
+
+// OfUsers returns the set without the test group.
+func (s Set) OfUsers() Set {
+	s[Test/8] = 0
+	return s
+}
 
 // From returns the set in a field of a message.
 func From(field []byte) (s Set) {
 	copy(s[:], field)
+	s[Test/8] &= 1
 	return s
 }
 
@@ -22,7 +34,20 @@ func (s Set) Bytes() []byte {
 	if s.Empty() {
 		return nil
 	}
-	return s[:]
+	return s.stored()
+}
+
+// stored leaves out the byte of the test group unless it is needed, so that other sets are as earlier releases wrote them.
+func (s Set) stored() []byte {
+	if s.Has(Test) {
+		return s[:]
+	}
+	return s[:Count/8]
+}
+
+// MarshalJSON returns the set as an array of numbers.
+func (s Set) MarshalJSON() ([]byte, error) {
+	return json.Marshal(slice.Map(s.stored(), func(b byte) int { return int(b) }))
 }
 
 // Empty reports whether the set has no group.
@@ -55,7 +80,7 @@ func (s Set) combine(t Set, op func(a, b byte) byte) Set {
 
 // Len returns the number of groups.
 func (s Set) Len() (n int) {
-	for _, b := range s {
+	for _, b := range s.OfUsers() {
 		n += bits.OnesCount8(b)
 	}
 	return n
@@ -80,6 +105,35 @@ func (s Set) First(most int) (first Set) {
 		}
 	}
 	return first
+}
+
+// Ranges returns the groups as text, such as "00-0f 8b".
+func (s Set) Ranges() string {
+	var ranges []string
+	s = s.OfUsers()
+	for first := range s.Groups() {
+		if first > 0 && s.Has(first-1) {
+			continue
+		}
+		last := first
+		for s.Has(last + 1) {
+			last++
+		}
+		text := Name(first)
+		if last > first {
+			text += "-" + Name(last)
+		}
+		ranges = append(ranges, text)
+	}
+	return strings.Join(ranges, " ")
+}
+
+// Name returns the name of a group.
+func Name(group int) string {
+	if group == Test {
+		return "test"
+	}
+	return fmt.Sprintf("%02x", group)
 }
 
 // Union returns the groups of all sets.

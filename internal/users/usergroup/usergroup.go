@@ -13,8 +13,18 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Count is the number of groups.
+// Count is the number of groups, without the test group.
 const Count = 256
+
+// The causes of a move, as in UserMove and in its event.
+const (
+	CauseNoOwner = "no_owner"
+	CauseOff     = "off"
+	CauseFault   = "fault"
+	CauseDrain   = "drain"
+	CauseTrial   = "trial"
+	CauseShares  = "shares"
+)
 
 // The default and the range of the time limit for the command that powers a host off.
 const (
@@ -34,12 +44,15 @@ func FenceLimit(r *v1.UserReport) time.Duration {
 // On reports whether a grouping keeps each user on one node.
 func On(by v1.Grouping) bool { return by > v1.Grouping_GROUPING_OFF }
 
-// Of returns the group of a user, whose name is as Dovecot has it after the login.
-func Of(by v1.Grouping, user string) int {
+// Of returns the group of a user outside the test group. The name is as Dovecot has it after the login.
+func Of(by v1.Grouping, user string) int { return int(md5.Sum([]byte(hashed(by, user)))[0]) }
+
+// hashed returns the part of a name that decides its group.
+func hashed(by v1.Grouping, user string) string {
 	if by == v1.Grouping_GROUPING_BY_DOMAIN {
 		_, user, _ = strings.Cut(user, "@")
 	}
-	return int(md5.Sum([]byte(user))[0])
+	return user
 }
 
 // Percent returns the share of some groups. It is 0 or 100 only for none or all.

@@ -545,7 +545,12 @@ type VerifyMailbox struct {
 	// The node that owns all of them, or empty.
 	OwnerNode string `protobuf:"bytes,3,opt,name=owner_node,json=ownerNode,proto3" json:"owner_node,omitempty"`
 	// When the groups or the owner last changed; the leader's time.
-	ChangeTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	ChangeTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	// The account's names, as in TestGroup.accounts. Empty if the account must stay
+	// in the group of other users.
+	Accounts []string `protobuf:"bytes,5,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	// The nodes with groups that a round has tested as the owner, sorted by node.
+	Visited       []*VerifyOwner `protobuf:"bytes,6,rep,name=visited,proto3" json:"visited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -608,6 +613,91 @@ func (x *VerifyMailbox) GetChangeTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *VerifyMailbox) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *VerifyMailbox) GetVisited() []*VerifyOwner {
+	if x != nil {
+		return x.Visited
+	}
+	return nil
+}
+
+// VerifyOwner is the result of the last round in which a node had the mailbox.
+type VerifyOwner struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// When that round began; the leader's time.
+	RoundTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=round_time,json=roundTime,proto3" json:"round_time,omitempty"`
+	// The rounds in a row that have failed at this owner, and a result of the last.
+	Failures      uint32        `protobuf:"varint,3,opt,name=failures,proto3" json:"failures,omitempty"`
+	Failure       *VerifyResult `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyOwner) Reset() {
+	*x = VerifyOwner{}
+	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyOwner) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyOwner) ProtoMessage() {}
+
+func (x *VerifyOwner) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyOwner.ProtoReflect.Descriptor instead.
+func (*VerifyOwner) Descriptor() ([]byte, []int) {
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *VerifyOwner) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *VerifyOwner) GetRoundTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RoundTime
+	}
+	return nil
+}
+
+func (x *VerifyOwner) GetFailures() uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *VerifyOwner) GetFailure() *VerifyResult {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 // Verifier is what members keep of the reports of `roster verify --watch`.
 type Verifier struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -636,7 +726,7 @@ type Verifier struct {
 
 func (x *Verifier) Reset() {
 	*x = Verifier{}
-	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	mi := &file_roster_v1_verify_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -648,7 +738,7 @@ func (x *Verifier) String() string {
 func (*Verifier) ProtoMessage() {}
 
 func (x *Verifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[4]
+	mi := &file_roster_v1_verify_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -661,7 +751,7 @@ func (x *Verifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Verifier.ProtoReflect.Descriptor instead.
 func (*Verifier) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Verifier) GetName() string {
@@ -768,7 +858,7 @@ type VerifierStatus struct {
 
 func (x *VerifierStatus) Reset() {
 	*x = VerifierStatus{}
-	mi := &file_roster_v1_verify_proto_msgTypes[5]
+	mi := &file_roster_v1_verify_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +870,7 @@ func (x *VerifierStatus) String() string {
 func (*VerifierStatus) ProtoMessage() {}
 
 func (x *VerifierStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[5]
+	mi := &file_roster_v1_verify_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +883,7 @@ func (x *VerifierStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifierStatus.ProtoReflect.Descriptor instead.
 func (*VerifierStatus) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *VerifierStatus) GetName() string {
@@ -867,7 +957,7 @@ type ListVerifiersRequest struct {
 
 func (x *ListVerifiersRequest) Reset() {
 	*x = ListVerifiersRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[6]
+	mi := &file_roster_v1_verify_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +969,7 @@ func (x *ListVerifiersRequest) String() string {
 func (*ListVerifiersRequest) ProtoMessage() {}
 
 func (x *ListVerifiersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[6]
+	mi := &file_roster_v1_verify_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +982,7 @@ func (x *ListVerifiersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVerifiersRequest.ProtoReflect.Descriptor instead.
 func (*ListVerifiersRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListVerifiersRequest) GetStale() bool {
@@ -929,7 +1019,7 @@ type ListVerifiersResponse struct {
 
 func (x *ListVerifiersResponse) Reset() {
 	*x = ListVerifiersResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[7]
+	mi := &file_roster_v1_verify_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1031,7 @@ func (x *ListVerifiersResponse) String() string {
 func (*ListVerifiersResponse) ProtoMessage() {}
 
 func (x *ListVerifiersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[7]
+	mi := &file_roster_v1_verify_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1044,7 @@ func (x *ListVerifiersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVerifiersResponse.ProtoReflect.Descriptor instead.
 func (*ListVerifiersResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListVerifiersResponse) GetVerifiers() []*Verifier {
@@ -996,7 +1086,7 @@ type ReportVerifierRequest struct {
 
 func (x *ReportVerifierRequest) Reset() {
 	*x = ReportVerifierRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[8]
+	mi := &file_roster_v1_verify_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1098,7 @@ func (x *ReportVerifierRequest) String() string {
 func (*ReportVerifierRequest) ProtoMessage() {}
 
 func (x *ReportVerifierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[8]
+	mi := &file_roster_v1_verify_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1111,7 @@ func (x *ReportVerifierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifierRequest.ProtoReflect.Descriptor instead.
 func (*ReportVerifierRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReportVerifierRequest) GetName() string {
@@ -1071,7 +1161,7 @@ type ReportVerifierResponse struct {
 
 func (x *ReportVerifierResponse) Reset() {
 	*x = ReportVerifierResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[9]
+	mi := &file_roster_v1_verify_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1173,7 @@ func (x *ReportVerifierResponse) String() string {
 func (*ReportVerifierResponse) ProtoMessage() {}
 
 func (x *ReportVerifierResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[9]
+	mi := &file_roster_v1_verify_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1186,7 @@ func (x *ReportVerifierResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifierResponse.ProtoReflect.Descriptor instead.
 func (*ReportVerifierResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportVerifierResponse) GetIndex() uint64 {
@@ -1124,7 +1214,7 @@ type ForgetVerifierRequest struct {
 
 func (x *ForgetVerifierRequest) Reset() {
 	*x = ForgetVerifierRequest{}
-	mi := &file_roster_v1_verify_proto_msgTypes[10]
+	mi := &file_roster_v1_verify_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1226,7 @@ func (x *ForgetVerifierRequest) String() string {
 func (*ForgetVerifierRequest) ProtoMessage() {}
 
 func (x *ForgetVerifierRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[10]
+	mi := &file_roster_v1_verify_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1239,7 @@ func (x *ForgetVerifierRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifierRequest.ProtoReflect.Descriptor instead.
 func (*ForgetVerifierRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgetVerifierRequest) GetRequestId() string {
@@ -1176,7 +1266,7 @@ type ForgetVerifierResponse struct {
 
 func (x *ForgetVerifierResponse) Reset() {
 	*x = ForgetVerifierResponse{}
-	mi := &file_roster_v1_verify_proto_msgTypes[11]
+	mi := &file_roster_v1_verify_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1278,7 @@ func (x *ForgetVerifierResponse) String() string {
 func (*ForgetVerifierResponse) ProtoMessage() {}
 
 func (x *ForgetVerifierResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_verify_proto_msgTypes[11]
+	mi := &file_roster_v1_verify_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1291,7 @@ func (x *ForgetVerifierResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifierResponse.ProtoReflect.Descriptor instead.
 func (*ForgetVerifierResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_verify_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_verify_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForgetVerifierResponse) GetIndex() uint64 {
@@ -1244,14 +1334,22 @@ const file_roster_v1_verify_proto_rawDesc = "" +
 	"\tfail_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\bfailTime\x12\x1d\n" +
 	"\n" +
 	"owner_node\x18\x06 \x01(\tR\townerNode\x12>\n" +
-	"\rown_pass_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vownPassTime\"\x99\x01\n" +
+	"\rown_pass_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vownPassTime\"\xe7\x01\n" +
 	"\rVerifyMailbox\x12\x14\n" +
 	"\x05store\x18\x01 \x01(\tR\x05store\x12\x16\n" +
 	"\x06groups\x18\x02 \x01(\fR\x06groups\x12\x1d\n" +
 	"\n" +
 	"owner_node\x18\x03 \x01(\tR\townerNode\x12;\n" +
 	"\vchange_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"changeTime\"\xc9\x04\n" +
+	"changeTime\x12\x1a\n" +
+	"\baccounts\x18\x05 \x03(\tR\baccounts\x120\n" +
+	"\avisited\x18\x06 \x03(\v2\x16.roster.v1.VerifyOwnerR\avisited\"\xab\x01\n" +
+	"\vVerifyOwner\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
+	"\n" +
+	"round_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\troundTime\x12\x1a\n" +
+	"\bfailures\x18\x03 \x01(\rR\bfailures\x121\n" +
+	"\afailure\x18\x04 \x01(\v2\x17.roster.v1.VerifyResultR\afailure\"\xc9\x04\n" +
 	"\bVerifier\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12;\n" +
@@ -1351,7 +1449,7 @@ func file_roster_v1_verify_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_verify_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_roster_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_roster_v1_verify_proto_goTypes = []any{
 	(VerifyOutcome)(0),             // 0: roster.v1.VerifyOutcome
 	(VerifyStep)(0),                // 1: roster.v1.VerifyStep
@@ -1360,59 +1458,63 @@ var file_roster_v1_verify_proto_goTypes = []any{
 	(*VerifyRound)(nil),            // 4: roster.v1.VerifyRound
 	(*VerifyPath)(nil),             // 5: roster.v1.VerifyPath
 	(*VerifyMailbox)(nil),          // 6: roster.v1.VerifyMailbox
-	(*Verifier)(nil),               // 7: roster.v1.Verifier
-	(*VerifierStatus)(nil),         // 8: roster.v1.VerifierStatus
-	(*ListVerifiersRequest)(nil),   // 9: roster.v1.ListVerifiersRequest
-	(*ListVerifiersResponse)(nil),  // 10: roster.v1.ListVerifiersResponse
-	(*ReportVerifierRequest)(nil),  // 11: roster.v1.ReportVerifierRequest
-	(*ReportVerifierResponse)(nil), // 12: roster.v1.ReportVerifierResponse
-	(*ForgetVerifierRequest)(nil),  // 13: roster.v1.ForgetVerifierRequest
-	(*ForgetVerifierResponse)(nil), // 14: roster.v1.ForgetVerifierResponse
-	nil,                            // 15: roster.v1.ReportVerifierRequest.LoginsEntry
-	(*durationpb.Duration)(nil),    // 16: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),  // 17: google.protobuf.Timestamp
+	(*VerifyOwner)(nil),            // 7: roster.v1.VerifyOwner
+	(*Verifier)(nil),               // 8: roster.v1.Verifier
+	(*VerifierStatus)(nil),         // 9: roster.v1.VerifierStatus
+	(*ListVerifiersRequest)(nil),   // 10: roster.v1.ListVerifiersRequest
+	(*ListVerifiersResponse)(nil),  // 11: roster.v1.ListVerifiersResponse
+	(*ReportVerifierRequest)(nil),  // 12: roster.v1.ReportVerifierRequest
+	(*ReportVerifierResponse)(nil), // 13: roster.v1.ReportVerifierResponse
+	(*ForgetVerifierRequest)(nil),  // 14: roster.v1.ForgetVerifierRequest
+	(*ForgetVerifierResponse)(nil), // 15: roster.v1.ForgetVerifierResponse
+	nil,                            // 16: roster.v1.ReportVerifierRequest.LoginsEntry
+	(*durationpb.Duration)(nil),    // 17: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),  // 18: google.protobuf.Timestamp
 }
 var file_roster_v1_verify_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.VerifyResult.outcome:type_name -> roster.v1.VerifyOutcome
 	1,  // 1: roster.v1.VerifyResult.step:type_name -> roster.v1.VerifyStep
 	2,  // 2: roster.v1.VerifyResult.obstacle:type_name -> roster.v1.VerifyObstacle
-	16, // 3: roster.v1.VerifyResult.duration:type_name -> google.protobuf.Duration
-	17, // 4: roster.v1.VerifyRound.start_time:type_name -> google.protobuf.Timestamp
-	16, // 5: roster.v1.VerifyRound.duration:type_name -> google.protobuf.Duration
+	17, // 3: roster.v1.VerifyResult.duration:type_name -> google.protobuf.Duration
+	18, // 4: roster.v1.VerifyRound.start_time:type_name -> google.protobuf.Timestamp
+	17, // 5: roster.v1.VerifyRound.duration:type_name -> google.protobuf.Duration
 	3,  // 6: roster.v1.VerifyRound.results:type_name -> roster.v1.VerifyResult
-	16, // 7: roster.v1.VerifyRound.delivery_duration:type_name -> google.protobuf.Duration
+	17, // 7: roster.v1.VerifyRound.delivery_duration:type_name -> google.protobuf.Duration
 	3,  // 8: roster.v1.VerifyPath.last:type_name -> roster.v1.VerifyResult
-	17, // 9: roster.v1.VerifyPath.pass_time:type_name -> google.protobuf.Timestamp
-	17, // 10: roster.v1.VerifyPath.fail_time:type_name -> google.protobuf.Timestamp
-	17, // 11: roster.v1.VerifyPath.own_pass_time:type_name -> google.protobuf.Timestamp
-	17, // 12: roster.v1.VerifyMailbox.change_time:type_name -> google.protobuf.Timestamp
-	17, // 13: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
-	16, // 14: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
-	17, // 15: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
-	17, // 16: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
-	17, // 17: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
-	16, // 18: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
-	5,  // 19: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
-	6,  // 20: roster.v1.Verifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	17, // 21: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
-	17, // 22: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
-	16, // 23: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
-	7,  // 24: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
-	4,  // 25: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
-	16, // 26: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
-	16, // 27: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
-	15, // 28: roster.v1.ReportVerifierRequest.logins:type_name -> roster.v1.ReportVerifierRequest.LoginsEntry
-	9,  // 29: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
-	11, // 30: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
-	13, // 31: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
-	10, // 32: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
-	12, // 33: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
-	14, // 34: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
-	32, // [32:35] is the sub-list for method output_type
-	29, // [29:32] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	18, // 9: roster.v1.VerifyPath.pass_time:type_name -> google.protobuf.Timestamp
+	18, // 10: roster.v1.VerifyPath.fail_time:type_name -> google.protobuf.Timestamp
+	18, // 11: roster.v1.VerifyPath.own_pass_time:type_name -> google.protobuf.Timestamp
+	18, // 12: roster.v1.VerifyMailbox.change_time:type_name -> google.protobuf.Timestamp
+	7,  // 13: roster.v1.VerifyMailbox.visited:type_name -> roster.v1.VerifyOwner
+	18, // 14: roster.v1.VerifyOwner.round_time:type_name -> google.protobuf.Timestamp
+	3,  // 15: roster.v1.VerifyOwner.failure:type_name -> roster.v1.VerifyResult
+	18, // 16: roster.v1.Verifier.report_time:type_name -> google.protobuf.Timestamp
+	17, // 17: roster.v1.Verifier.interval:type_name -> google.protobuf.Duration
+	18, // 18: roster.v1.Verifier.round_time:type_name -> google.protobuf.Timestamp
+	18, // 19: roster.v1.Verifier.own_start_time:type_name -> google.protobuf.Timestamp
+	18, // 20: roster.v1.Verifier.delivery_time:type_name -> google.protobuf.Timestamp
+	17, // 21: roster.v1.Verifier.delivery_duration:type_name -> google.protobuf.Duration
+	5,  // 22: roster.v1.Verifier.paths:type_name -> roster.v1.VerifyPath
+	6,  // 23: roster.v1.Verifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	18, // 24: roster.v1.VerifierStatus.report_time:type_name -> google.protobuf.Timestamp
+	18, // 25: roster.v1.VerifierStatus.delivery_time:type_name -> google.protobuf.Timestamp
+	17, // 26: roster.v1.VerifierStatus.delivery_duration:type_name -> google.protobuf.Duration
+	8,  // 27: roster.v1.ListVerifiersResponse.verifiers:type_name -> roster.v1.Verifier
+	4,  // 28: roster.v1.ReportVerifierRequest.round:type_name -> roster.v1.VerifyRound
+	17, // 29: roster.v1.ReportVerifierRequest.age:type_name -> google.protobuf.Duration
+	17, // 30: roster.v1.ReportVerifierRequest.interval:type_name -> google.protobuf.Duration
+	16, // 31: roster.v1.ReportVerifierRequest.logins:type_name -> roster.v1.ReportVerifierRequest.LoginsEntry
+	10, // 32: roster.v1.VerifyService.ListVerifiers:input_type -> roster.v1.ListVerifiersRequest
+	12, // 33: roster.v1.VerifyService.ReportVerifier:input_type -> roster.v1.ReportVerifierRequest
+	14, // 34: roster.v1.VerifyService.ForgetVerifier:input_type -> roster.v1.ForgetVerifierRequest
+	11, // 35: roster.v1.VerifyService.ListVerifiers:output_type -> roster.v1.ListVerifiersResponse
+	13, // 36: roster.v1.VerifyService.ReportVerifier:output_type -> roster.v1.ReportVerifierResponse
+	15, // 37: roster.v1.VerifyService.ForgetVerifier:output_type -> roster.v1.ForgetVerifierResponse
+	35, // [35:38] is the sub-list for method output_type
+	32, // [32:35] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_verify_proto_init() }
@@ -1426,7 +1528,7 @@ func file_roster_v1_verify_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_verify_proto_rawDesc), len(file_roster_v1_verify_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

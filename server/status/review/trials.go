@@ -2,14 +2,11 @@ package review
 
 import (
 	"slices"
-	"strings"
 
 	"roster/fsm"
 	"roster/internal/evidence"
 	"roster/internal/maintenance"
-	"roster/internal/node"
 	"roster/internal/users/usergroup"
-	"roster/internal/verify/plan"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -56,27 +53,4 @@ func (w Work) mailboxToOpen(v *v1.Verifier, n *v1.Node) *v1.VerifyMailbox {
 func (w Work) mustOpenMailbox(v *v1.Verifier, n *v1.Node, a *v1.Assignment) bool {
 	started := !evidence.StartOf(a).Before(w.began)
 	return started && evidence.MailboxAt(v, n, a.GetService()) != nil && slices.Contains(w.reports.owners, n.GetId())
-}
-
-// Mailboxes returns the groups of the accounts in a verifier's report, for each store with `users`.
-// Dovecot may know an account by its address or by its login, and usually writes it in lower case.
-func Mailboxes(s *fsm.State, report *v1.ReportVerifierRequest) (all []*v1.VerifyMailbox) {
-	for _, t := range s.UserTables() {
-		var groups usergroup.Set
-		for _, r := range report.GetRound().GetResults() {
-			n := s.Node(r.GetNode())
-			if !plan.Reads(r.GetService()) || !node.HasUsers(n, r.GetService()) || node.Users(n).GetStore() != t.GetStore() {
-				continue
-			}
-			for _, name := range []string{r.GetUser(), report.GetLogins()[r.GetUser()]} {
-				if name != "" {
-					groups = groups.With(usergroup.Of(t.GetGrouping(), name)).With(usergroup.Of(t.GetGrouping(), strings.ToLower(name)))
-				}
-			}
-		}
-		if usergroup.On(t.GetGrouping()) && !groups.Empty() {
-			all = append(all, &v1.VerifyMailbox{Store: t.GetStore(), Groups: groups.Bytes()})
-		}
-	}
-	return all
 }

@@ -39,7 +39,7 @@ func playWithUsers(history string) *watched {
 			w.owners = slices.DeleteFunc(w.owners, func(owner string) bool { return owner == id })
 		case "owner":
 			table := &v1.UserTable{Store: "nfs", Grouping: v1.Grouping_GROUPING_BY_NAME, Hosts: []*v1.UserHost{{Node: id, Owned: testGroup}}}
-			v.Mailboxes = []*v1.VerifyMailbox{evidence.Locate(nil, testGroup, table, timestamppb.New(w.now))}
+			v.Mailboxes = []*v1.VerifyMailbox{evidence.Locate(nil, testGroup, nil, table, timestamppb.New(w.now))}
 		case "slow":
 			slow = 35 * time.Second
 		default:

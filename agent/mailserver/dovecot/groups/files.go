@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -59,6 +60,7 @@ func (s *Server) Route(ctx context.Context, routes usergroup.Routes) error {
 			_, invalid = parseAddress(address)
 		}
 	}
+	s.wantsTests.Store(routes.WantsTests)
 	owned, _ := os.ReadFile(s.path(ownedFile)) // without it, the host owns nothing
 	renames := s.renames.Load()
 	render := func() string { return s.routesText(routes, string(owned), renames) }
@@ -73,32 +75,52 @@ func (s *Server) Route(ctx context.Context, routes usergroup.Routes) error {
 func (s *Server) routesText(routes usergroup.Routes, owned string, renames bool) string {
 	var text strings.Builder
 	text.WriteString("end:::::::nopassword=y fail=y\n")
-	for group := range usergroup.Count {
-		used := key(routes.By, group)
-		isOwned := strings.Contains(owned, used)
-		for _, name := range []string{key(v1.Grouping_GROUPING_BY_NAME, group), key(v1.Grouping_GROUPING_BY_DOMAIN, group)} {
-			line := func(entry, fields string) {
-				fmt.Fprintf(&text, "%s.%s:::::::noauthenticate=y%s\n", name, entry, fields)
+	text.WriteString(testsLines(routes.By, routes.Tests, "noauthenticate=y ", ""))
+	// add writes the lines of one key. routeOf returns the fields for a protocol, as route does.
+	add := func(name string, routeOf func(protocol int) (client, peer string)) {
+		line := func(entry, fields string) {
+			fmt.Fprintf(&text, "%s.%s:::::::noauthenticate=y%s\n", name, entry, fields)
+		}
+		line("smtp.client", "")
+		for i, p := range protocols {
+			client, peer := routeOf(i)
+			if i == lmtp { // with lmtp_proxy, 2.4 would bounce mail for an account with nologin
+				line(p.name+".client", client+" nologin:remove=y")
+			} else {
+				line(p.name+".client", client)
 			}
-			line("smtp.client", "")
-			for i, p := range protocols {
-				var client, peer string
-				if name == used {
-					client, peer = s.route(i, routes.To[group], routes.Wait.Has(group), isOwned)
-				}
-				if i == lmtp { // with lmtp_proxy, 2.4 would bounce mail for an account with nologin
-					line(p.name+".client", client+" nologin:remove=y")
-				} else {
-					line(p.name+".client", client)
-				}
-				if i < lmtp { // the others always count as clients
-					line(p.name+".peer.self", peer)
-					line(p.name+".peer", s.fromOthers(routes.By, peer))
-				} else if client != "" && !renames { // never on the owner, where a static userdb may ask the passdbs who exists
-					fmt.Fprintf(&text, "%s.%s.away:%s\n", name, p.name, noPassword)
-				}
+			if i < lmtp { // the others always count as clients
+				line(p.name+".peer.self", peer)
+				line(p.name+".peer", s.fromOthers(routes.By, peer))
 			}
 		}
+	}
+	// A name is never away on its owner, where a static userdb may ask the passdbs who exists.
+	addAway := func(name string, group int) {
+		for i := lmtp; i < len(protocols); i++ {
+			if client, _ := s.route(i, routes.To[group], false, false); client != "" && !renames {
+				fmt.Fprintf(&text, "%s.%s.away:%s\n", name, protocols[i].name, noPassword)
+			}
+		}
+	}
+	unused := v1.Grouping_GROUPING_BY_DOMAIN
+	if routes.By == unused {
+		unused = v1.Grouping_GROUPING_BY_NAME
+	}
+	for group := range usergroup.Count {
+		// A Dovecot that computes no suffix passes the test accounts to the owner of their home.
+		plain := part{key(routes.By, group), group}
+		for _, p := range slices.Compact(append([]part{plain}, parts(routes.By, routes.Tests, group)...)) {
+			isOwned := strings.Contains(owned, p.key+":")
+			add(p.key, func(protocol int) (string, string) {
+				return s.route(protocol, routes.To[p.group], routes.Wait.Has(p.group), isOwned)
+			})
+		}
+		add(key(unused, group), func(int) (client, peer string) { return "", "" })
+		addAway(plain.key, group)
+	}
+	for _, hash := range routes.Tests.Hashes() {
+		addAway("test-"+hash, usergroup.Test)
 	}
 	return text.String()
 }
@@ -159,26 +181,34 @@ func proxy(from, to netip.AddrPort, protocol int) string {
 }
 
 // Own replaces the groups that Dovecot may open.
-func (s *Server) Own(ctx context.Context, by v1.Grouping, groups usergroup.Set) error {
+func (s *Server) Own(ctx context.Context, by v1.Grouping, tests usergroup.Tests, groups usergroup.Set) error {
 	r := &s.release
-	takes := r.cut == 0 || by != r.by || !r.owned.Without(groups).Empty()
+	takes := r.cut == 0 || by != r.by || tests != r.tests || !r.owned.Without(groups).Empty()
 	if takes {
 		// A login that got a local route needs time to reach the userdb.
 		pause.For(ctx, time.Until(s.files.routes.seen.Add(time.Second/2)))
 		r.cut = 0
 	}
-	r.by, r.owned = by, groups
-	err := s.publish(ctx, ownedFile, &s.files.owned, [2]any{by, groups}, func() string {
-		var text strings.Builder
-		for group := range groups.Groups() {
-			fmt.Fprintf(&text, "roster-%s:::::::userdb_user_group=%02x\n", key(by, group), group)
-		}
-		return text.String()
-	})
+	r.flush.groups = tests.Convert(r.flush.groups, r.tests)
+	r.by, r.tests, r.owned = by, tests, groups
+	err := s.publish(ctx, ownedFile, &s.files.owned, [3]any{by, tests, groups}, func() string { return ownedText(by, tests, groups) })
 	if err == nil && takes {
 		r.cutNow()
 	}
 	return err
+}
+
+func ownedText(by v1.Grouping, tests usergroup.Tests, groups usergroup.Set) string {
+	var text strings.Builder
+	text.WriteString(testsLines(by, tests, "", "userdb_"))
+	for group := range usergroup.Count {
+		for _, p := range parts(by, tests, group) {
+			if groups.Has(p.group) {
+				fmt.Fprintf(&text, "roster-%s:::::::userdb_user_group=%s\n", p.key, usergroup.Name(p.group))
+			}
+		}
+	}
+	return text.String()
 }
 
 // publish writes a file if it or its source has changed, and waits until Dovecot follows it.

@@ -152,7 +152,7 @@ func TestGroupingsSwitchWithoutAReloadAndAgreeWithRoster(t *testing.T) {
 	for _, by := range []v1.Grouping{v1.Grouping_GROUPING_BY_DOMAIN, byName} {
 		for _, owned := range users[1:] {
 			groups := none.With(usergroup.Of(by, owned))
-			must(t, n.Own(t.Context(), by, groups))
+			must(t, n.Own(t.Context(), by, "", groups))
 			for _, user := range users {
 				if c := n.login("imap", user, "pw"); c.ok() != groups.Has(usergroup.Of(by, user)) {
 					t.Errorf("%v with the group of %s: %s got %q", by, owned, user, c.answer)
@@ -177,7 +177,7 @@ func TestWithTheGroupsOffOnlyANodesOwnLoginsEndTheirWait(t *testing.T) {
 	const off = v1.Grouping_GROUPING_OFF
 	n := newNode(t, correct()).start()
 	late := newNode(t, correct()+"login_proxy_max_reconnects = 1\n").start().routeTo(n, none)
-	must(t, errors.Join(n.Own(t.Context(), off, none), n.Route(t.Context(), usergroup.Routes{By: off, Wait: all})))
+	must(t, errors.Join(n.Own(t.Context(), off, "", none), n.Route(t.Context(), usergroup.Routes{By: off, Wait: all})))
 	var waiting sync.WaitGroup
 	defer waiting.Wait()
 	for _, protocol := range logins {
@@ -187,7 +187,7 @@ func TestWithTheGroupsOffOnlyANodesOwnLoginsEndTheirWait(t *testing.T) {
 			}
 		})
 	}
-	must(t, errors.Join(n.Own(t.Context(), off, all), n.Route(t.Context(), usergroup.Routes{By: off})))
+	must(t, errors.Join(n.Own(t.Context(), off, "", all), n.Route(t.Context(), usergroup.Routes{By: off})))
 	for _, protocol := range logins {
 		if c := late.login(protocol, ann, "pw"); !temporary.MatchString(c.answer) {
 			t.Errorf("%s through a node with old routes: %q", protocol, c.answer)
@@ -241,7 +241,7 @@ func TestEachVersionOfAFileIsLaterEvenIfTheClockWasSetBack(t *testing.T) {
 	cfg, ahead := Config{Dir: t.TempDir()}, time.Now().Add(time.Hour)
 	path := New(cfg).path(ownedFile)
 	must(t, errors.Join(os.WriteFile(path, nil, 0o644), os.Chtimes(path, ahead, ahead)))
-	must(t, New(cfg).Own(t.Context(), byName, anns))
+	must(t, New(cfg).Own(t.Context(), byName, "", anns))
 	if info, err := os.Stat(path); err != nil || info.ModTime().Unix() <= ahead.Unix() {
 		t.Errorf("the file is not later than its last version: %v, %v", info, err)
 	}
@@ -251,7 +251,7 @@ func TestAnInvalidAddressNeverReachesTheRoutes(t *testing.T) {
 	t.Parallel()
 	s := New(Config{Dir: t.TempDir(), Address: "127.0.0.1:7430"})
 	for _, address := range []string{"127.0.0.2 nologin=y:1", "[::1%a nologin=y]:1", "127.0.0.2:1\n", "mail-1:7430", "127.0.0.2:65531", "0.0.0.0:1"} {
-		err := s.Route(t.Context(), usergroup.Routes{By: byName, To: [usergroup.Count]string{address}})
+		err := s.Route(t.Context(), usergroup.Routes{By: byName, To: [usergroup.Count + 1]string{address}})
 		if text, _ := os.ReadFile(s.path(routesFile)); !errors.Is(err, errAddress) || strings.Contains(string(text), "any-cert") {
 			t.Errorf("%q: %v", address, err)
 		}

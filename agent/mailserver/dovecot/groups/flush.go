@@ -31,7 +31,7 @@ func (s *Server) kill(t *tracked, groups usergroup.Set) error {
 	f := &s.release.flush
 	folders, _ := os.ReadFile(s.path(unwrittenFile))
 	if len(folders) > 0 && f.groups.Empty() {
-		groups = usergroup.All() // an earlier agent left the file
+		groups = s.release.tests.All() // an earlier agent left the file
 	}
 	cwd, _ := os.Readlink(proc(t.ID, "cwd"))
 	for _, file := range append(openFiles(t.ID), cwd+"/.") {
@@ -53,10 +53,10 @@ func (s *Server) unwritten() (usergroup.Set, error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return usergroup.Set{}, nil
 	} else if err != nil {
-		return usergroup.All(), err
+		return s.release.tests.All(), err
 	}
 	if f.groups.Empty() {
-		f.groups = usergroup.All()
+		f.groups = s.release.tests.All()
 	}
 	for _, t := range s.release.tracked {
 		if t.killed {

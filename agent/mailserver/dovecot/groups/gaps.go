@@ -27,7 +27,7 @@ var (
 // gaps returns the first gap that each rule finds.
 func (s *Server) gaps(series string, all map[string]settings, own netip.AddrPort) []error {
 	found := firstOfEach(all,
-		func(set settings, _ string) error { return s.judgeChain(set, "passdb", s.databases(series, own)) },
+		func(set settings, _ string) error { return s.judgeChain(set, "passdb", series, own) },
 		func(set settings, view string) error { return judgeListener(set, view, own) },
 		func(set settings, view string) error { return judgeProxy(set, view, series) },
 		judgeMechanisms,

@@ -52,6 +52,8 @@ type Server struct {
 	listsDeliveries atomic.Bool
 	// renames is true if a userdb may change a name, so that the name alone does not show its group.
 	renames atomic.Bool
+	// wantsTests is Routes.WantsTests of the last routes.
+	wantsTests atomic.Bool
 }
 
 var _ usergroup.Server = (*Server)(nil)

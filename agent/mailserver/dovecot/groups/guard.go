@@ -33,6 +33,8 @@ type verdict struct {
 	// gaps only make some clients fail.
 	gaps   []error
 	shares bool
+	// separates is true if Dovecot keeps the test group apart.
+	separates bool
 	// untrusted peers are not a fault, since one new node would then close all others.
 	untrusted []string
 }
@@ -64,7 +66,7 @@ func (s *Server) Guard(ctx context.Context, peers []string) *v1.UserGuard {
 }
 
 func (v verdict) report() *v1.UserGuard {
-	g := &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, SharesMailboxes: v.shares, Untrusted: v.untrusted}
+	g := &v1.UserGuard{Proven: v.fault == nil && v.unknown == nil, SharesMailboxes: v.shares, SeparatesTests: v.separates, Untrusted: v.untrusted}
 	g.Fault, g.FaultDiagnosis = oneLine(v.fault).Fields()
 	g.Unknown, g.UnknownDiagnosis = oneLine(v.unknown).Fields()
 	return g

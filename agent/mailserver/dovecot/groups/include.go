@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 
@@ -39,17 +40,17 @@ func (db database) findsAway() bool { return strings.HasPrefix(db.Name, awayPref
 func (db database) isNewer() bool { return db.findsAway() || db.Name == "roster-end" }
 
 // databases returns Roster's passdbs and userdbs. None of them can accept a login, or open a user, that
-// the operator's databases have not accepted.
-func (s *Server) databases(series string, own netip.AddrPort) []database {
+// the operator's databases have not accepted. Unless they separate the test group, they are those of 0.5.0.
+func (s *Server) databases(series string, own netip.AddrPort, separates bool) []database {
 	p := own.Port()
 	loginPorts := fmt.Sprintf("(%d|%d|%d|%d)", p, p+1, p+2, p+3)
-	name, domain := "%{user | md5 | hexlify(2)}", "%{user | domain | md5 | hexlify(2)}"
+	name, domain, wholeName := "%{user | md5 | hexlify(2)}", "%{user | domain | md5 | hexlify(2)}", "%{user | md5 | hexlify(32)}"
 	entry := ".%{protocol}.%{real_local_port | if('~', '^" + loginPorts + "$', 'peer', 'client')}" +
 		"%{real_local_port | concat('/', real_remote_ip) | if('~', '^" + loginPorts + "/" + own.Addr().String() + "$', '.self', '')}"
 	refuse := settings{"static_allow_all_users": "yes", "userdb_fields/tempfail": "yes", "userdb_fields/reason": refusal}
 	protocol := "%{protocol}"
 	if series == series23 {
-		protocol = "%s"
+		protocol, wholeName = "%s", "%Mu"
 		name, domain, entry = "%2Mu", "%2Md", ".%s.%{if;%{real_lport};~;^"+loginPorts+"$;%{if;%{real_rip};eq;%{real_lip};peer.self;peer};client}"
 		refuse = settings{"args": "tempfail allow_all_users=yes reason=" + refusal}
 	}
@@ -87,19 +88,34 @@ func (s *Server) databases(series string, own netip.AddrPort) []database {
 	if series != series23 {
 		end["mechanisms_filter"] = "login plain" // for CRAM-MD5, 2.4 would take its empty password as the user's
 	}
-	return []database{
-		db("userdb", "roster-name", lookup(ownedFile, "roster-name-"+name)),
-		db("userdb", "roster-domain", lookup(ownedFile, "roster-domain-"+domain)),
+	keyOf := func(kind, grouping, group string) string {
+		if separates {
+			group += suffixField(series, kind, grouping)
+		}
+		return grouping + "-" + group
+	}
+	suffixes := lookup(ownedFile, testsKey(series))
+	suffixes["result_success"] = "continue-ok"
+	all := []database{
+		db("userdb", testsDatabase, suffixes),
+		db("userdb", "roster-name", lookup(ownedFile, "roster-"+keyOf("userdb", "name", name))),
+		db("userdb", "roster-domain", lookup(ownedFile, "roster-"+keyOf("userdb", "domain", domain))),
 		db("userdb", "roster-refuse", refuse),
 		away("name", name),
 		away("domain", domain),
-		db("passdb", "roster-name", lookup(routesFile, "name-"+name+entry)),
-		db("passdb", "roster-domain", lookup(routesFile, "domain-"+domain+entry)),
+		away("test", wholeName),
+		db("passdb", testsDatabase, lookup(routesFile, testsKey(series))),
+		db("passdb", "roster-name", lookup(routesFile, keyOf("passdb", "name", name)+entry)),
+		db("passdb", "roster-domain", lookup(routesFile, keyOf("passdb", "domain", domain)+entry)),
 		// The last passdb must not return noauthenticate: 2.3 would fail each login, and 2.4 would report an internal
 		// error if a master user names an unknown user. This one leaves the result as it is.
 		// A static one would not: for CRAM-MD5, it replaces the password.
 		db("passdb", "roster-end", end),
 	}
+	if separates {
+		return all
+	}
+	return slices.DeleteFunc(all, func(db database) bool { return db.Name == testsDatabase || db.Name == awayPrefix+"test" })
 }
 
 // writeInclude writes Roster's part of Dovecot's config, unless the file has it.
@@ -113,7 +129,7 @@ func (s *Server) writeInclude(series string) error {
 		ports[p.service] = int(own.Port()) + i
 	}
 	var text strings.Builder
-	values := map[string]any{"Series": series, "Host": own.Addr(), "Ports": ports, "Databases": s.databases(series, own)}
+	values := map[string]any{"Series": series, "Host": own.Addr(), "Ports": ports, "Databases": s.databases(series, own, s.includeSeparates())}
 	if err := includeTemplate.Execute(&text, values); err != nil {
 		return err
 	}

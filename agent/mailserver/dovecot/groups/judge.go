@@ -30,8 +30,10 @@ func (s *Server) judge(series string, all map[string]settings, own netip.AddrPor
 	for _, set := range all {
 		f.shares = f.shares || set.namespace("shared") != ""
 	}
+	f.separates = true
 	for _, view := range enabled(all) {
-		f.fault = cmp.Or(f.fault, s.judgeChain(all[view], "userdb", s.databases(series, own)), judgeMailboxes(all[view], view, series))
+		f.separates = f.separates && separatesIn(all[view].databases("userdb"))
+		f.fault = cmp.Or(f.fault, s.judgeChain(all[view], "userdb", series, own), judgeMailboxes(all[view], view, series))
 	}
 	if f.fault == nil {
 		f.gaps = s.gaps(series, all, own)
@@ -51,9 +53,9 @@ func enabled(all map[string]settings) []string {
 
 // judgeChain checks that Roster's databases of a kind come last and unchanged, and that every
 // successful lookup reaches them.
-func (s *Server) judgeChain(set settings, kind string, ours []database) error {
-	ours = slices.DeleteFunc(slices.Clone(ours), func(db database) bool { return db.Kind != kind })
+func (s *Server) judgeChain(set settings, kind, series string, own netip.AddrPort) error {
 	chain := set.databases(kind)
+	ours := slices.DeleteFunc(s.databases(series, own, separatesIn(chain)), func(db database) bool { return db.Kind != kind })
 	ours = slices.DeleteFunc(ours, func(want database) bool { // Dovecot may not have been reloaded since an upgrade of Roster
 		return want.isNewer() && !slices.ContainsFunc(chain, func(db database) bool { return db.Name == want.Name })
 	})

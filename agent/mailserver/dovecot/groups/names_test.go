@@ -48,7 +48,7 @@ func TestRoutesByTheNameAloneInventNoUserAndAcceptNoLogin(t *testing.T) {
 func TestADovecotWithThePartOfAnEarlierRosterStaysProven(t *testing.T) {
 	require.Real(t)
 	t.Parallel()
-	n := newNode(t, correct()).start()
+	n := newNode(t, correct()).withIncludeOfTheLastRelease().start()
 	text, err := os.ReadFile(n.cfg.Include)
 	must(t, err)
 	away := regexp.MustCompile(`passdb.*\n(  .*\n)*  username_filter.*\n}\n`)

@@ -258,7 +258,7 @@ func (n *node) child(name string) (found procfs.ID) {
 }
 
 func (n *node) own(groups usergroup.Set) *node {
-	must(n.t, n.Own(n.t.Context(), byName, groups))
+	must(n.t, n.Own(n.t.Context(), byName, "", groups))
 	return n
 }
 

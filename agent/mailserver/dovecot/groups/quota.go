@@ -52,8 +52,11 @@ func quotaAddress(first string) string {
 
 func (s *Server) quotaRoutesText(routes usergroup.Routes) string {
 	r, own := quotapolicy.Routes{By: routes.By}, quotaAddress(s.cfg.Address)
-	for group, to := range routes.To {
-		r.To[group] = cmp.Or(quotaAddress(to), own)
+	for group := range r.To {
+		r.To[group] = cmp.Or(quotaAddress(routes.To[group]), own)
+	}
+	if routes.Tests != "" {
+		r.Tests, r.TestsTo = routes.Tests, cmp.Or(quotaAddress(routes.To[usergroup.Test]), own)
 	}
 	text, _ := json.Marshal(r) // it has only a number and strings
 	return string(text)

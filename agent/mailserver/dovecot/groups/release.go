@@ -26,6 +26,7 @@ type release struct {
 	// finishWithin is the time until SIGTERM, except for sessions. goodbyeWithin is that from there to SIGKILL.
 	finishWithin, goodbyeWithin time.Duration
 	by                          v1.Grouping
+	tests                       usergroup.Tests
 	owned                       usergroup.Set
 	// cut is when Dovecot last lost groups, in clock ticks since boot. It is 0 if that is unknown.
 	cut     uint64
@@ -65,11 +66,11 @@ func (s *Server) Release(ctx context.Context, by v1.Grouping, end usergroup.Set)
 	in, err := s.find(ctx)
 	switch {
 	case err != nil:
-		return usergroup.All(), fmt.Errorf("find the processes of Dovecot: %w", err)
+		return s.release.tests.All(), fmt.Errorf("find the processes of Dovecot: %w", err)
 	case s.cfg.ReadOnly:
-		return usergroup.All(), errReadOnly
+		return s.release.tests.All(), errReadOnly
 	case !in.running() && os.Geteuid() != 0:
-		return usergroup.All(), errHidden
+		return s.release.tests.All(), errHidden
 	case s.release.cut == 0:
 		s.release.cutNow()
 	}
@@ -79,7 +80,7 @@ func (s *Server) Release(ctx context.Context, by v1.Grouping, end usergroup.Set)
 		pause.For(ctx, time.Duration(look)*time.Second/4)
 		s.track(ctx, in)
 		for _, t := range s.release.tracked {
-			open = open.Or(t.groups(by))
+			open = open.Or(t.groups(by, s.release.tests))
 			err = cmp.Or(err, s.end(in, t, by, end))
 			if t.kind == hibernator {
 				looks = 2
@@ -134,12 +135,12 @@ func (t *tracked) update(users []string, listed bool, services func() map[string
 	}
 }
 
-func (t *tracked) groups(by v1.Grouping) (groups usergroup.Set) {
+func (t *tracked) groups(by v1.Grouping, tests usergroup.Tests) (groups usergroup.Set) {
 	if !t.cleared && len(t.users) == 0 {
-		return usergroup.All()
+		return tests.All()
 	}
 	for _, user := range t.users {
-		groups = groups.With(usergroup.Of(by, user))
+		groups = groups.With(tests.Of(by, user))
 	}
 	return groups
 }
@@ -147,7 +148,8 @@ func (t *tracked) groups(by v1.Grouping) (groups usergroup.Set) {
 // end takes the next step to end a process, if it has a group in end.
 func (s *Server) end(in instance, t *tracked, by v1.Grouping, end usergroup.Set) error {
 	r := &s.release
-	if t.groups(by).And(end).Empty() {
+	groups := t.groups(by, r.tests)
+	if groups.And(end).Empty() {
 		t.wanted = time.Time{}
 		return nil
 	}
@@ -158,12 +160,12 @@ func (s *Server) end(in instance, t *tracked, by v1.Grouping, end usergroup.Set)
 		return fmt.Errorf("process %d (%s) %w", t.PID, t.Name(), errDoubtful)
 	case !t.terminated.IsZero():
 		if !t.killed && time.Since(t.terminated) >= r.goodbyeWithin {
-			return s.kill(t, t.groups(by))
+			return s.kill(t, groups)
 		}
 	case late || t.kind == session && (t.orphan || len(t.users) > 0):
-		return s.terminate(t, t.groups(by))
+		return s.terminate(t, groups)
 	case t.kind == hibernator && in.series != series23:
-		kick(in, slices.DeleteFunc(slices.Clone(t.users), func(user string) bool { return !end.Has(usergroup.Of(by, user)) }))
+		kick(in, slices.DeleteFunc(slices.Clone(t.users), func(user string) bool { return !end.Has(r.tests.Of(by, user)) }))
 	}
 	return nil
 }

@@ -69,6 +69,7 @@ func (s *Server) examine(ctx context.Context, in instance, own netip.AddrPort) (
 		return finding{}, err
 	}
 	f := s.judge(in.series, l.Settings, own)
+	f.separates = f.separates && s.hasReadInclude(in) // the settings may be newer than those of the auth process
 	if f.fault == nil {
 		guarded, fault := s.lookUp(ctx, in, s.someUser(ctx, in, l.Assumed), enabled(l.Settings))
 		f.fault, l.Assumed = fault, l.Assumed && !guarded

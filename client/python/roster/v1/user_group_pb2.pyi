@@ -57,6 +57,8 @@ class UserTable(google.protobuf.message.Message):
     MOVE_TIME_FIELD_NUMBER: builtins.int
     FENCE_FIELD_NUMBER: builtins.int
     NEXT_GROUPING_FIELD_NUMBER: builtins.int
+    TESTS_FIELD_NUMBER: builtins.int
+    MOVES_FIELD_NUMBER: builtins.int
     store: typing.Text
     epoch: builtins.int
     """An agent never goes back to a lower (epoch, version)."""
@@ -89,6 +91,16 @@ class UserTable(google.protobuf.message.Message):
     next_grouping: global___Grouping.ValueType
     """The grouping that begins once all hosts with open groups have reported again."""
 
+    @property
+    def tests(self) -> global___TestGroup:
+        """Null unless a verifier has an account that should be in the test group.
+        A recovery sets it to say that the members know that group.
+        """
+        pass
+    @property
+    def moves(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UserMove]:
+        """The moves whose groups have no new owner yet."""
+        pass
     def __init__(self,
         *,
         store: typing.Text = ...,
@@ -102,10 +114,68 @@ class UserTable(google.protobuf.message.Message):
         move_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         fence: typing.Optional[global___Fence] = ...,
         next_grouping: global___Grouping.ValueType = ...,
+        tests: typing.Optional[global___TestGroup] = ...,
+        moves: typing.Optional[typing.Iterable[global___UserMove]] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["fence",b"fence","move_time",b"move_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["epoch",b"epoch","fence",b"fence","grouping",b"grouping","hosts",b"hosts","move_time",b"move_time","moving",b"moving","next_grouping",b"next_grouping","recovering",b"recovering","recovery_revision",b"recovery_revision","store",b"store","version",b"version"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["fence",b"fence","move_time",b"move_time","tests",b"tests"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["epoch",b"epoch","fence",b"fence","grouping",b"grouping","hosts",b"hosts","move_time",b"move_time","moves",b"moves","moving",b"moving","next_grouping",b"next_grouping","recovering",b"recovering","recovery_revision",b"recovery_revision","store",b"store","tests",b"tests","version",b"version"]) -> None: ...
 global___UserTable = UserTable
+
+class TestGroup(google.protobuf.message.Message):
+    """TestGroup is a further group for the accounts of verifiers. It moves without
+    any other user.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    ACCOUNTS_FIELD_NUMBER: builtins.int
+    VISITING_FIELD_NUMBER: builtins.int
+    VISIT_TIME_FIELD_NUMBER: builtins.int
+    BUSY_NODE_FIELD_NUMBER: builtins.int
+    @property
+    def accounts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The MD5 hashes of its names, or of its domains, in hex and sorted. Without
+        any, no host has the group.
+        """
+        pass
+    visiting: builtins.bool
+    """It moves only so that the next owner is tested. That ends no process."""
+
+    @property
+    def visit_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
+        """When the last such move began or ended; the leader's time."""
+        pass
+    busy_node: typing.Text
+    """The node at which a process kept the last such move from ending, or empty."""
+
+    def __init__(self,
+        *,
+        accounts: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        visiting: builtins.bool = ...,
+        visit_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        busy_node: typing.Text = ...,
+        ) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["visit_time",b"visit_time"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["accounts",b"accounts","busy_node",b"busy_node","visit_time",b"visit_time","visiting",b"visiting"]) -> None: ...
+global___TestGroup = TestGroup
+
+class UserMove(google.protobuf.message.Message):
+    """UserMove says from where some groups move, and why."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    GROUPS_FIELD_NUMBER: builtins.int
+    FROM_NODE_FIELD_NUMBER: builtins.int
+    CAUSE_FIELD_NUMBER: builtins.int
+    groups: builtins.bytes
+    from_node: typing.Text
+    cause: typing.Text
+    """One of off, fault, drain, trial and shares."""
+
+    def __init__(self,
+        *,
+        groups: builtins.bytes = ...,
+        from_node: typing.Text = ...,
+        cause: typing.Text = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["cause",b"cause","from_node",b"from_node","groups",b"groups"]) -> None: ...
+global___UserMove = UserMove
 
 class UserHost(google.protobuf.message.Message):
     """UserHost is a host in a UserTable. A group that moves there is first incoming,
@@ -295,6 +365,7 @@ class UserReport(google.protobuf.message.Message):
     ERROR_DIAGNOSIS_FIELD_NUMBER: builtins.int
     GAVE_UP_FIELD_NUMBER: builtins.int
     SOURCES_FIELD_NUMBER: builtins.int
+    TEST_ACCOUNTS_FIELD_NUMBER: builtins.int
     store: typing.Text
     ticket: typing.Text
     """Random. It changes at each boot, and a table counts only if it names it."""
@@ -368,6 +439,10 @@ class UserReport(google.protobuf.message.Message):
         `address` is among them. Empty if they are unknown.
         """
         pass
+    @property
+    def test_accounts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """TestGroup.accounts of the table from which `owned` and `open` are."""
+        pass
     def __init__(self,
         *,
         store: typing.Text = ...,
@@ -393,9 +468,10 @@ class UserReport(google.protobuf.message.Message):
         error_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         gave_up: builtins.bool = ...,
         sources: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        test_accounts: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["error_diagnosis",b"error_diagnosis","fence_timeout",b"fence_timeout","guard",b"guard"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","gave_up",b"gave_up","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","sources",b"sources","store",b"store","ticket",b"ticket","version",b"version"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","answers",b"answers","can_fence",b"can_fence","epoch",b"epoch","error",b"error","error_diagnosis",b"error_diagnosis","fails",b"fails","fence_error",b"fence_error","fence_id",b"fence_id","fence_test_error",b"fence_test_error","fence_tests",b"fence_tests","fence_timeout",b"fence_timeout","gave_up",b"gave_up","grouping",b"grouping","guard",b"guard","open",b"open","owned",b"owned","peers",b"peers","reaches",b"reaches","sources",b"sources","store",b"store","test_accounts",b"test_accounts","ticket",b"ticket","version",b"version"]) -> None: ...
 global___UserReport = UserReport
 
 class UserGuard(google.protobuf.message.Message):
@@ -408,6 +484,7 @@ class UserGuard(google.protobuf.message.Message):
     UNTRUSTED_FIELD_NUMBER: builtins.int
     FAULT_DIAGNOSIS_FIELD_NUMBER: builtins.int
     UNKNOWN_DIAGNOSIS_FIELD_NUMBER: builtins.int
+    SEPARATES_TESTS_FIELD_NUMBER: builtins.int
     proven: builtins.bool
     """The running Dovecot has shown it since its last reload."""
 
@@ -432,6 +509,9 @@ class UserGuard(google.protobuf.message.Message):
     def unknown_diagnosis(self) -> roster.v1.reason_pb2.Diagnosis:
         """The parts of `unknown`."""
         pass
+    separates_tests: builtins.bool
+    """Its config can keep the test group apart from the other groups."""
+
     def __init__(self,
         *,
         proven: builtins.bool = ...,
@@ -441,9 +521,10 @@ class UserGuard(google.protobuf.message.Message):
         untrusted: typing.Optional[typing.Iterable[typing.Text]] = ...,
         fault_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
         unknown_diagnosis: typing.Optional[roster.v1.reason_pb2.Diagnosis] = ...,
+        separates_tests: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["fault_diagnosis",b"fault_diagnosis","unknown_diagnosis",b"unknown_diagnosis"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["fault",b"fault","fault_diagnosis",b"fault_diagnosis","proven",b"proven","shares_mailboxes",b"shares_mailboxes","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","untrusted",b"untrusted"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["fault",b"fault","fault_diagnosis",b"fault_diagnosis","proven",b"proven","separates_tests",b"separates_tests","shares_mailboxes",b"shares_mailboxes","unknown",b"unknown","unknown_diagnosis",b"unknown_diagnosis","untrusted",b"untrusted"]) -> None: ...
 global___UserGuard = UserGuard
 
 class ExplainUserRequest(google.protobuf.message.Message):
@@ -491,7 +572,7 @@ class UserPlace(google.protobuf.message.Message):
     store: typing.Text
     grouping: global___Grouping.ValueType
     group: typing.Text
-    """Two hex digits."""
+    """Two hex digits, or `test` for the test group."""
 
     node: typing.Text
     """The owner. Empty if there is none."""

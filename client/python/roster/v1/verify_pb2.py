@@ -15,7 +15,7 @@ from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/verify.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x93\x02\n\x0cVerifyResult\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0b\n\x03via\x18\x02 \x01(\t\x12\x0f\n\x07service\x18\x03 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x04 \x01(\t\x12\x0c\n\x04user\x18\x05 \x01(\t\x12)\n\x07outcome\x18\x06 \x01(\x0e\x32\x18.roster.v1.VerifyOutcome\x12#\n\x04step\x18\x07 \x01(\x0e\x32\x15.roster.v1.VerifyStep\x12+\n\x08obstacle\x18\x08 \x01(\x0e\x32\x19.roster.v1.VerifyObstacle\x12\x0e\n\x06\x61nswer\x18\t \x01(\t\x12+\n\x08\x64uration\x18\n \x01(\x0b\x32\x19.google.protobuf.Duration\"\xdb\x01\n\x0bVerifyRound\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08\x64uration\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12(\n\x07results\x18\x03 \x03(\x0b\x32\x17.roster.v1.VerifyResult\x12\x34\n\x11\x64\x65livery_duration\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x66\x61ilure\x18\x05 \x01(\t\"\xfa\x01\n\nVerifyPath\x12%\n\x04last\x18\x01 \x01(\x0b\x32\x17.roster.v1.VerifyResult\x12\x10\n\x08\x66\x61ilures\x18\x02 \x01(\r\x12\x0e\n\x06misses\x18\x03 \x01(\r\x12-\n\tpass_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tfail_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x12\n\nowner_node\x18\x06 \x01(\t\x12\x31\n\rown_pass_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"s\n\rVerifyMailbox\x12\r\n\x05store\x18\x01 \x01(\t\x12\x0e\n\x06groups\x18\x02 \x01(\x0c\x12\x12\n\nowner_node\x18\x03 \x01(\t\x12/\n\x0b\x63hange_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xc8\x03\n\x08Verifier\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x61\x63tor\x18\x02 \x01(\t\x12/\n\x0breport_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12.\n\nround_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x32\n\x0eown_start_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdelivery_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x11\x64\x65livery_duration\x18\x08 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x66\x61ilure\x18\t \x01(\t\x12\x10\n\x08\x66\x61ilures\x18\n \x01(\r\x12$\n\x05paths\x18\x0b \x03(\x0b\x32\x15.roster.v1.VerifyPath\x12+\n\tmailboxes\x18\x0c \x03(\x0b\x32\x18.roster.v1.VerifyMailbox\"\xf7\x01\n\x0eVerifierStatus\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02ok\x18\x02 \x01(\x08\x12/\n\x0breport_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdelivery_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x11\x64\x65livery_duration\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0e\n\x06passed\x18\x06 \x01(\r\x12\x0e\n\x06\x66\x61iled\x18\x07 \x01(\r\x12\x11\n\tnot_tried\x18\x08 \x01(\r\"L\n\x14ListVerifiersRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"g\n\x15ListVerifiersResponse\x12&\n\tverifiers\x18\x01 \x03(\x0b\x32\x13.roster.v1.Verifier\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"\x8e\x02\n\x15ReportVerifierRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12%\n\x05round\x18\x02 \x01(\x0b\x32\x16.roster.v1.VerifyRound\x12&\n\x03\x61ge\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12+\n\x08interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12<\n\x06logins\x18\x05 \x03(\x0b\x32,.roster.v1.ReportVerifierRequest.LoginsEntry\x1a-\n\x0bLoginsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"8\n\x16ReportVerifierResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x0f\n\x07\x61waited\x18\x02 \x01(\x08\"9\n\x15\x46orgetVerifierRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"\'\n\x16\x46orgetVerifierResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x83\x01\n\rVerifyOutcome\x12\x1e\n\x1aVERIFY_OUTCOME_UNSPECIFIED\x10\x00\x12\x19\n\x15VERIFY_OUTCOME_PASSED\x10\x01\x12\x19\n\x15VERIFY_OUTCOME_FAILED\x10\x02\x12\x1c\n\x18VERIFY_OUTCOME_NOT_TRIED\x10\x03*\x91\x02\n\nVerifyStep\x12\x1b\n\x17VERIFY_STEP_UNSPECIFIED\x10\x00\x12\x17\n\x13VERIFY_STEP_CONNECT\x10\x01\x12\x18\n\x14VERIFY_STEP_GREETING\x10\x02\x12\x13\n\x0fVERIFY_STEP_TLS\x10\x03\x12\x15\n\x11VERIFY_STEP_LOGIN\x10\x04\x12\x14\n\x10VERIFY_STEP_SEND\x10\x05\x12\x16\n\x12VERIFY_STEP_ARRIVE\x10\x06\x12\x14\n\x10VERIFY_STEP_READ\x10\x07\x12\x14\n\x10VERIFY_STEP_IDLE\x10\x08\x12\x15\n\x11VERIFY_STEP_WRITE\x10\t\x12\x16\n\x12VERIFY_STEP_DELETE\x10\n*\x97\x02\n\x0eVerifyObstacle\x12\x1f\n\x1bVERIFY_OBSTACLE_UNSPECIFIED\x10\x00\x12\x1f\n\x1bVERIFY_OBSTACLE_UNREACHABLE\x10\x01\x12\x1d\n\x19VERIFY_OBSTACLE_UNTRUSTED\x10\x02\x12\"\n\x1eVERIFY_OBSTACLE_CALLER_REFUSED\x10\x03\x12\x1e\n\x1aVERIFY_OBSTACLE_NO_ACCOUNT\x10\x04\x12 \n\x1cVERIFY_OBSTACLE_EARLIER_STEP\x10\x05\x12\x1d\n\x19VERIFY_OBSTACLE_NODE_LEFT\x10\x06\x12\x1f\n\x1bVERIFY_OBSTACLE_UNSUPPORTED\x10\x07\x32\x9b\x02\n\rVerifyService\x12W\n\rListVerifiers\x12\x1f.roster.v1.ListVerifiersRequest\x1a .roster.v1.ListVerifiersResponse\"\x03\x90\x02\x01\x12Z\n\x0eReportVerifier\x12 .roster.v1.ReportVerifierRequest\x1a!.roster.v1.ReportVerifierResponse\"\x03\x90\x02\x02\x12U\n\x0e\x46orgetVerifier\x12 .roster.v1.ForgetVerifierRequest\x1a!.roster.v1.ForgetVerifierResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/verify.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x93\x02\n\x0cVerifyResult\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0b\n\x03via\x18\x02 \x01(\t\x12\x0f\n\x07service\x18\x03 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x04 \x01(\t\x12\x0c\n\x04user\x18\x05 \x01(\t\x12)\n\x07outcome\x18\x06 \x01(\x0e\x32\x18.roster.v1.VerifyOutcome\x12#\n\x04step\x18\x07 \x01(\x0e\x32\x15.roster.v1.VerifyStep\x12+\n\x08obstacle\x18\x08 \x01(\x0e\x32\x19.roster.v1.VerifyObstacle\x12\x0e\n\x06\x61nswer\x18\t \x01(\t\x12+\n\x08\x64uration\x18\n \x01(\x0b\x32\x19.google.protobuf.Duration\"\xdb\x01\n\x0bVerifyRound\x12.\n\nstart_time\x18\x01 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08\x64uration\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\x12(\n\x07results\x18\x03 \x03(\x0b\x32\x17.roster.v1.VerifyResult\x12\x34\n\x11\x64\x65livery_duration\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x66\x61ilure\x18\x05 \x01(\t\"\xfa\x01\n\nVerifyPath\x12%\n\x04last\x18\x01 \x01(\x0b\x32\x17.roster.v1.VerifyResult\x12\x10\n\x08\x66\x61ilures\x18\x02 \x01(\r\x12\x0e\n\x06misses\x18\x03 \x01(\r\x12-\n\tpass_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tfail_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x12\n\nowner_node\x18\x06 \x01(\t\x12\x31\n\rown_pass_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xae\x01\n\rVerifyMailbox\x12\r\n\x05store\x18\x01 \x01(\t\x12\x0e\n\x06groups\x18\x02 \x01(\x0c\x12\x12\n\nowner_node\x18\x03 \x01(\t\x12/\n\x0b\x63hange_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08\x61\x63\x63ounts\x18\x05 \x03(\t\x12\'\n\x07visited\x18\x06 \x03(\x0b\x32\x16.roster.v1.VerifyOwner\"\x87\x01\n\x0bVerifyOwner\x12\x0c\n\x04node\x18\x01 \x01(\t\x12.\n\nround_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08\x66\x61ilures\x18\x03 \x01(\r\x12(\n\x07\x66\x61ilure\x18\x04 \x01(\x0b\x32\x17.roster.v1.VerifyResult\"\xc8\x03\n\x08Verifier\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x61\x63tor\x18\x02 \x01(\t\x12/\n\x0breport_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12+\n\x08interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12.\n\nround_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x32\n\x0eown_start_time\x18\x06 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdelivery_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x11\x64\x65livery_duration\x18\x08 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0f\n\x07\x66\x61ilure\x18\t \x01(\t\x12\x10\n\x08\x66\x61ilures\x18\n \x01(\r\x12$\n\x05paths\x18\x0b \x03(\x0b\x32\x15.roster.v1.VerifyPath\x12+\n\tmailboxes\x18\x0c \x03(\x0b\x32\x18.roster.v1.VerifyMailbox\"\xf7\x01\n\x0eVerifierStatus\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02ok\x18\x02 \x01(\x08\x12/\n\x0breport_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdelivery_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x11\x64\x65livery_duration\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x0e\n\x06passed\x18\x06 \x01(\r\x12\x0e\n\x06\x66\x61iled\x18\x07 \x01(\r\x12\x11\n\tnot_tried\x18\x08 \x01(\r\"L\n\x14ListVerifiersRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"g\n\x15ListVerifiersResponse\x12&\n\tverifiers\x18\x01 \x03(\x0b\x32\x13.roster.v1.Verifier\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"\x8e\x02\n\x15ReportVerifierRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12%\n\x05round\x18\x02 \x01(\x0b\x32\x16.roster.v1.VerifyRound\x12&\n\x03\x61ge\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12+\n\x08interval\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12<\n\x06logins\x18\x05 \x03(\x0b\x32,.roster.v1.ReportVerifierRequest.LoginsEntry\x1a-\n\x0bLoginsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"8\n\x16ReportVerifierResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x0f\n\x07\x61waited\x18\x02 \x01(\x08\"9\n\x15\x46orgetVerifierRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"\'\n\x16\x46orgetVerifierResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x83\x01\n\rVerifyOutcome\x12\x1e\n\x1aVERIFY_OUTCOME_UNSPECIFIED\x10\x00\x12\x19\n\x15VERIFY_OUTCOME_PASSED\x10\x01\x12\x19\n\x15VERIFY_OUTCOME_FAILED\x10\x02\x12\x1c\n\x18VERIFY_OUTCOME_NOT_TRIED\x10\x03*\x91\x02\n\nVerifyStep\x12\x1b\n\x17VERIFY_STEP_UNSPECIFIED\x10\x00\x12\x17\n\x13VERIFY_STEP_CONNECT\x10\x01\x12\x18\n\x14VERIFY_STEP_GREETING\x10\x02\x12\x13\n\x0fVERIFY_STEP_TLS\x10\x03\x12\x15\n\x11VERIFY_STEP_LOGIN\x10\x04\x12\x14\n\x10VERIFY_STEP_SEND\x10\x05\x12\x16\n\x12VERIFY_STEP_ARRIVE\x10\x06\x12\x14\n\x10VERIFY_STEP_READ\x10\x07\x12\x14\n\x10VERIFY_STEP_IDLE\x10\x08\x12\x15\n\x11VERIFY_STEP_WRITE\x10\t\x12\x16\n\x12VERIFY_STEP_DELETE\x10\n*\x97\x02\n\x0eVerifyObstacle\x12\x1f\n\x1bVERIFY_OBSTACLE_UNSPECIFIED\x10\x00\x12\x1f\n\x1bVERIFY_OBSTACLE_UNREACHABLE\x10\x01\x12\x1d\n\x19VERIFY_OBSTACLE_UNTRUSTED\x10\x02\x12\"\n\x1eVERIFY_OBSTACLE_CALLER_REFUSED\x10\x03\x12\x1e\n\x1aVERIFY_OBSTACLE_NO_ACCOUNT\x10\x04\x12 \n\x1cVERIFY_OBSTACLE_EARLIER_STEP\x10\x05\x12\x1d\n\x19VERIFY_OBSTACLE_NODE_LEFT\x10\x06\x12\x1f\n\x1bVERIFY_OBSTACLE_UNSUPPORTED\x10\x07\x32\x9b\x02\n\rVerifyService\x12W\n\rListVerifiers\x12\x1f.roster.v1.ListVerifiersRequest\x1a .roster.v1.ListVerifiersResponse\"\x03\x90\x02\x01\x12Z\n\x0eReportVerifier\x12 .roster.v1.ReportVerifierRequest\x1a!.roster.v1.ReportVerifierResponse\"\x03\x90\x02\x02\x12U\n\x0e\x46orgetVerifier\x12 .roster.v1.ForgetVerifierRequest\x1a!.roster.v1.ForgetVerifierResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.verify_pb2', globals())
@@ -29,38 +29,40 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _VERIFYSERVICE.methods_by_name['ListVerifiers']._serialized_options = b'\220\002\001'
   _VERIFYSERVICE.methods_by_name['ReportVerifier']._options = None
   _VERIFYSERVICE.methods_by_name['ReportVerifier']._serialized_options = b'\220\002\002'
-  _VERIFYOUTCOME._serialized_start=2296
-  _VERIFYOUTCOME._serialized_end=2427
-  _VERIFYSTEP._serialized_start=2430
-  _VERIFYSTEP._serialized_end=2703
-  _VERIFYOBSTACLE._serialized_start=2706
-  _VERIFYOBSTACLE._serialized_end=2985
+  _VERIFYOUTCOME._serialized_start=2494
+  _VERIFYOUTCOME._serialized_end=2625
+  _VERIFYSTEP._serialized_start=2628
+  _VERIFYSTEP._serialized_end=2901
+  _VERIFYOBSTACLE._serialized_start=2904
+  _VERIFYOBSTACLE._serialized_end=3183
   _VERIFYRESULT._serialized_start=103
   _VERIFYRESULT._serialized_end=378
   _VERIFYROUND._serialized_start=381
   _VERIFYROUND._serialized_end=600
   _VERIFYPATH._serialized_start=603
   _VERIFYPATH._serialized_end=853
-  _VERIFYMAILBOX._serialized_start=855
-  _VERIFYMAILBOX._serialized_end=970
-  _VERIFIER._serialized_start=973
-  _VERIFIER._serialized_end=1429
-  _VERIFIERSTATUS._serialized_start=1432
-  _VERIFIERSTATUS._serialized_end=1679
-  _LISTVERIFIERSREQUEST._serialized_start=1681
-  _LISTVERIFIERSREQUEST._serialized_end=1757
-  _LISTVERIFIERSRESPONSE._serialized_start=1759
-  _LISTVERIFIERSRESPONSE._serialized_end=1862
-  _REPORTVERIFIERREQUEST._serialized_start=1865
-  _REPORTVERIFIERREQUEST._serialized_end=2135
-  _REPORTVERIFIERREQUEST_LOGINSENTRY._serialized_start=2090
-  _REPORTVERIFIERREQUEST_LOGINSENTRY._serialized_end=2135
-  _REPORTVERIFIERRESPONSE._serialized_start=2137
-  _REPORTVERIFIERRESPONSE._serialized_end=2193
-  _FORGETVERIFIERREQUEST._serialized_start=2195
-  _FORGETVERIFIERREQUEST._serialized_end=2252
-  _FORGETVERIFIERRESPONSE._serialized_start=2254
-  _FORGETVERIFIERRESPONSE._serialized_end=2293
-  _VERIFYSERVICE._serialized_start=2988
-  _VERIFYSERVICE._serialized_end=3271
+  _VERIFYMAILBOX._serialized_start=856
+  _VERIFYMAILBOX._serialized_end=1030
+  _VERIFYOWNER._serialized_start=1033
+  _VERIFYOWNER._serialized_end=1168
+  _VERIFIER._serialized_start=1171
+  _VERIFIER._serialized_end=1627
+  _VERIFIERSTATUS._serialized_start=1630
+  _VERIFIERSTATUS._serialized_end=1877
+  _LISTVERIFIERSREQUEST._serialized_start=1879
+  _LISTVERIFIERSREQUEST._serialized_end=1955
+  _LISTVERIFIERSRESPONSE._serialized_start=1957
+  _LISTVERIFIERSRESPONSE._serialized_end=2060
+  _REPORTVERIFIERREQUEST._serialized_start=2063
+  _REPORTVERIFIERREQUEST._serialized_end=2333
+  _REPORTVERIFIERREQUEST_LOGINSENTRY._serialized_start=2288
+  _REPORTVERIFIERREQUEST_LOGINSENTRY._serialized_end=2333
+  _REPORTVERIFIERRESPONSE._serialized_start=2335
+  _REPORTVERIFIERRESPONSE._serialized_end=2391
+  _FORGETVERIFIERREQUEST._serialized_start=2393
+  _FORGETVERIFIERREQUEST._serialized_end=2450
+  _FORGETVERIFIERRESPONSE._serialized_start=2452
+  _FORGETVERIFIERRESPONSE._serialized_end=2491
+  _VERIFYSERVICE._serialized_start=3186
+  _VERIFYSERVICE._serialized_end=3469
 # @@protoc_insertion_point(module_scope)

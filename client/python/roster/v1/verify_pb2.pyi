@@ -294,6 +294,8 @@ class VerifyMailbox(google.protobuf.message.Message):
     GROUPS_FIELD_NUMBER: builtins.int
     OWNER_NODE_FIELD_NUMBER: builtins.int
     CHANGE_TIME_FIELD_NUMBER: builtins.int
+    ACCOUNTS_FIELD_NUMBER: builtins.int
+    VISITED_FIELD_NUMBER: builtins.int
     store: typing.Text
     groups: builtins.bytes
     """The groups of the account's address and login, as in UserHost.owned."""
@@ -305,16 +307,56 @@ class VerifyMailbox(google.protobuf.message.Message):
     def change_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
         """When the groups or the owner last changed; the leader's time."""
         pass
+    @property
+    def accounts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The account's names, as in TestGroup.accounts. Empty if the account must stay
+        in the group of other users.
+        """
+        pass
+    @property
+    def visited(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___VerifyOwner]:
+        """The nodes with groups that a round has tested as the owner, sorted by node."""
+        pass
     def __init__(self,
         *,
         store: typing.Text = ...,
         groups: builtins.bytes = ...,
         owner_node: typing.Text = ...,
         change_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        accounts: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        visited: typing.Optional[typing.Iterable[global___VerifyOwner]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["change_time",b"change_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["change_time",b"change_time","groups",b"groups","owner_node",b"owner_node","store",b"store"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["accounts",b"accounts","change_time",b"change_time","groups",b"groups","owner_node",b"owner_node","store",b"store","visited",b"visited"]) -> None: ...
 global___VerifyMailbox = VerifyMailbox
+
+class VerifyOwner(google.protobuf.message.Message):
+    """VerifyOwner is the result of the last round in which a node had the mailbox."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    NODE_FIELD_NUMBER: builtins.int
+    ROUND_TIME_FIELD_NUMBER: builtins.int
+    FAILURES_FIELD_NUMBER: builtins.int
+    FAILURE_FIELD_NUMBER: builtins.int
+    node: typing.Text
+    @property
+    def round_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
+        """When that round began; the leader's time."""
+        pass
+    failures: builtins.int
+    """The rounds in a row that have failed at this owner, and a result of the last."""
+
+    @property
+    def failure(self) -> global___VerifyResult: ...
+    def __init__(self,
+        *,
+        node: typing.Text = ...,
+        round_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        failures: builtins.int = ...,
+        failure: typing.Optional[global___VerifyResult] = ...,
+        ) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["failure",b"failure","round_time",b"round_time"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["failure",b"failure","failures",b"failures","node",b"node","round_time",b"round_time"]) -> None: ...
+global___VerifyOwner = VerifyOwner
 
 class Verifier(google.protobuf.message.Message):
     """Verifier is what members keep of the reports of `roster verify --watch`."""

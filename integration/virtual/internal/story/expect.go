@@ -115,6 +115,9 @@ func (s *Story) subjects() map[string][][]string {
 		"refused":  {nil, nil},
 		"size":     {nil, nil},
 
+		"test-account": {nodes},
+		"kicked":       {},
+
 		"sessions": {{"even", "uneven"}},
 		"given-up": {nil, nodes},
 		"overfull": {nodes},

@@ -9,6 +9,7 @@ expect reason MAINTENANCE_STOPPED until=3m
 expect reason VERIFY_FAILS mail-1
 expect never reason VERIFY_FAILS mail-2
 expect never command mail-2 until=5m
-expect never users mail-1 from=3m until=5m
+expect never users mail-1 from=2m until=5m
+expect test-account mail-1 from=2m until=3m
 -- t1 --
 {name: t1, pools: [{name: mail, services: [imap], all: true, users: by-name}], services: [{name: imap, floor: 1, drain_timeout: 10s}], policy: {return_after: 5s}}

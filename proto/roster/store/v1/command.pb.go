@@ -1375,7 +1375,7 @@ type ReportVerifier struct {
 	// How long before the command's time the round began.
 	Age      *durationpb.Duration `protobuf:"bytes,3,opt,name=age,proto3" json:"age,omitempty"`
 	Interval *durationpb.Duration `protobuf:"bytes,4,opt,name=interval,proto3" json:"interval,omitempty"`
-	// Only their stores and groups count.
+	// Only their stores, groups and accounts count.
 	Mailboxes     []*v1.VerifyMailbox `protobuf:"bytes,5,rep,name=mailboxes,proto3" json:"mailboxes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
