@@ -186,6 +186,15 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.IncidentPeriod.other_effects":  {schema: schema.Sixth},
 	"roster.v1.TopologyRevision.schema":       {schema: schema.Sixth},
 
+	"roster.store.v1.ReportRenderer.ports":    {schema: schema.Sixth},
+	"roster.store.v1.ReportRenderer.disabled": {schema: schema.Sixth},
+	"roster.store.v1.Command.note_balancer":   {schema: schema.Sixth},
+	"roster.v1.Renderer.ports":                {schema: schema.Sixth},
+	"roster.v1.Renderer.disabled":             {schema: schema.Sixth},
+	"roster.v1.Renderer.tested":               {schema: schema.Sixth},
+	"roster.store.v1.Command.set_unproven":    {schema: schema.Sixth},
+	"roster.v1.Node.unproven":                 {schema: schema.Sixth},
+
 	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},
 	"roster.v1.Node.missed_heartbeats":           {schema: schema.Sixth},
 	"roster.v1.MailCertificate.never_valid":      {schema: schema.Sixth},

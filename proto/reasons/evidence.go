@@ -7,6 +7,15 @@ const (
 	EvidenceHolds     = "EVIDENCE_HOLDS"
 )
 
+// Nodes that have not done a client's work since their change.
+const (
+	NodeUnproven  = "NODE_UNPROVEN"
+	NodeFailsTest = "NODE_FAILS_TEST"
+	ProofPending  = "PROOF_PENDING"
+	ProofFailed   = "PROOF_FAILED"
+	NoTestAccount = "NO_TEST_ACCOUNT"
+)
+
 var evidenceTexts = map[string]string{
 	MailStalls: `mail does not leave ` + ofDaemon +
 		`{{if eq .why "not_picked_up"}}: mail of local programs waits in maildrop, and nothing picks it up` +
@@ -23,4 +32,15 @@ var evidenceTexts = map[string]string{
 		"{{if not .verifier}}, or go on without the node: `roster node cordon {{.node}}`{{else}}" +
 		"{{if not .canary}}, or run `roster maintenance abort`{{end}}. " +
 		"You may drain {{.node}} meanwhile, but the wait ends only when a test message passes through that node" + ifVerifierIsWrong + "{{end}}",
+
+	NodeUnproven: `{{list .nodes}} {{if several .nodes}}get{{else}}gets{{end}} {{if .test}}no{{else}}few{{end}} clients of {{list .services}}` +
+		` until {{if .test}}a verifier's test has passed{{else}}the first one has worked{{end}} there`,
+	NodeFailsTest: `{{list .services}} on {{list .nodes}} has not worked since the last change of that node` + withAnswer +
+		"; fix: read the mail server's log there, and repair it. The node gets clients by itself once the test passes",
+	ProofPending: `the drain of {{.service}} on {{.node}} waits until {{.peer}} has {{if .test}}passed a verifier's test` +
+		`{{else}}served a client, or none has come for a while{{end}}`,
+	ProofFailed: `the drain of {{.service}} on {{.node}} waits, because it depends on {{.peer}}, where a verifier's test fails` +
+		"; fix: repair {{.peer}}, or drain it so that another node takes its place",
+	NoTestAccount: `no verifier has a test account, so real clients will test each changed node. If the work breaks a node, the first of them fail` +
+		"; fix: to test with an account instead, run `roster verify enable` first",
 }

@@ -33,9 +33,10 @@ const (
 )
 
 var findingTexts = map[string]string{
-	EffectNone:       `not affected by this so far`,
-	EffectServed:     `other nodes serve {{list .services}}`,
-	EffectUnserved:   `no node is ready for {{list .services}}{{with .stores}} of store {{either .}}{{end}}{{if .down}} (unless the host still works, and only its agent is down){{end}}`,
+	EffectNone:   `not affected by this so far`,
+	EffectServed: `other {{if .balancers}}balancers{{else}}nodes{{end}} serve {{list .services}}{{with .balancers}}, if clients can reach {{either .}}{{end}}`,
+	EffectUnserved: `{{if .balancer}}no balancer takes clients{{else}}no node is ready{{end}} for {{list .services}}{{with .stores}} of store {{either .}}{{end}}` +
+		`{{if .down}} (unless the host still works, and only its agent is down){{else if .unreached}} (unless only the members are cut off from it){{end}}`,
 	EffectBelowFloor: `{{list .services}} {{if several .services}}are below their floors{{else}}is below its floor{{end}}, and may be slow`,
 	EffectMayFail:    `some {{with .services}}clients of {{list .}}{{else}}clients{{end}} may fail{{if .down}} (unless the host still works, and only its agent is down){{end}}`,
 	EffectMayBeSlow:  `clients{{with .services}} of {{list .}}{{end}} may be slow`,

@@ -21,7 +21,8 @@ const (
 
 var verifierTexts = map[string]string{
 	VerifyFails: `a test of ` + verifiedPath + ` fails at the step "{{.step}}" (verifier {{.verifier}})` + withAnswer +
-		"; fix: {{if .nodes}}read the mail server's log there. `roster node drain` moves the users away from a faulty node" +
+		"; fix: {{if .nodes}}read the mail server's log there{{if .everywhere}}, and look for what these nodes share" +
+		"{{else}}. `roster node drain` moves the users away from a faulty node{{end}}" +
 		"{{else}}if the tests of the nodes pass, check the balancer, the firewall and DNS{{end}}",
 	VerifyNotTried: `the verifier {{.verifier}} has not tested ` + verifiedPath +
 		`{{if eq .why "unreachable"}}, because it cannot connect` +

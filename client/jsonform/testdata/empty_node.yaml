@@ -40,3 +40,4 @@ needs_pool: false
 user_groups: 0
 kept_services: []
 missed_heartbeats: false
+unproven: []

@@ -34,4 +34,5 @@ offline_user_groups: 0
 findings: []
 spares: []
 verifiers: []
+balancers: []
 problems: []

@@ -894,7 +894,10 @@ type HeartbeatAck struct {
 	Needed []string `protobuf:"bytes,89,rep,name=needed,proto3" json:"needed,omitempty"`
 	// The ports of other nodes that the agent tests. Null if they are as in the last
 	// acknowledgement of this session.
-	Watch         *PortWatch `protobuf:"bytes,90,opt,name=watch,proto3" json:"watch,omitempty"`
+	Watch *PortWatch `protobuf:"bytes,90,opt,name=watch,proto3" json:"watch,omitempty"`
+	// The node's services to which balancers must send no clients until a verifier
+	// has tested them. Their ports stay open. This lasts like `refused`.
+	AwaitsTest    []string `protobuf:"bytes,91,rep,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1135,6 +1138,13 @@ func (x *HeartbeatAck) GetNeeded() []string {
 func (x *HeartbeatAck) GetWatch() *PortWatch {
 	if x != nil {
 		return x.Watch
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetAwaitsTest() []string {
+	if x != nil {
+		return x.AwaitsTest
 	}
 	return nil
 }
@@ -1488,7 +1498,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xa9\f\n" +
+	"expireTime\"\xca\f\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1523,7 +1533,9 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x0esession_orders\x18W \x03(\v2\x17.roster.v1.SessionOrderR\rsessionOrders\x12A\n" +
 	"\bcovering\x18X \x03(\v2%.roster.v1.HeartbeatAck.CoveringEntryR\bcovering\x12\x16\n" +
 	"\x06needed\x18Y \x03(\tR\x06needed\x12*\n" +
-	"\x05watch\x18Z \x01(\v2\x14.roster.v1.PortWatchR\x05watch\x1a:\n" +
+	"\x05watch\x18Z \x01(\v2\x14.roster.v1.PortWatchR\x05watch\x12\x1f\n" +
+	"\vawaits_test\x18[ \x03(\tR\n" +
+	"awaitsTest\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a@\n" +

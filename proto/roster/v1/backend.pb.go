@@ -11,6 +11,7 @@ package rosterv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -23,6 +24,118 @@ const (
 	// Verify that runtime/protoimpl is sufficiently up-to-date.
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
+
+// PortState says whether a port of a balancer takes clients.
+type PortState int32
+
+const (
+	// That is not known.
+	PortState_PORT_STATE_UNSPECIFIED PortState = 0
+	PortState_PORT_STATE_OPEN        PortState = 1
+	// No program listens there.
+	PortState_PORT_STATE_CLOSED PortState = 2
+	// Clients have connected, and the balancer does not accept them.
+	PortState_PORT_STATE_STALLED PortState = 3
+	// The leader gets no connection to any port of the balancer.
+	PortState_PORT_STATE_UNREACHED PortState = 4
+)
+
+// Enum value maps for PortState.
+var (
+	PortState_name = map[int32]string{
+		0: "PORT_STATE_UNSPECIFIED",
+		1: "PORT_STATE_OPEN",
+		2: "PORT_STATE_CLOSED",
+		3: "PORT_STATE_STALLED",
+		4: "PORT_STATE_UNREACHED",
+	}
+	PortState_value = map[string]int32{
+		"PORT_STATE_UNSPECIFIED": 0,
+		"PORT_STATE_OPEN":        1,
+		"PORT_STATE_CLOSED":      2,
+		"PORT_STATE_STALLED":     3,
+		"PORT_STATE_UNREACHED":   4,
+	}
+)
+
+func (x PortState) Enum() *PortState {
+	p := new(PortState)
+	*p = x
+	return p
+}
+
+func (x PortState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PortState) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_backend_proto_enumTypes[0].Descriptor()
+}
+
+func (PortState) Type() protoreflect.EnumType {
+	return &file_roster_v1_backend_proto_enumTypes[0]
+}
+
+func (x PortState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PortState.Descriptor instead.
+func (PortState) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{0}
+}
+
+// BalancerState says whether a balancer takes clients.
+type BalancerState int32
+
+const (
+	// Its renderer has not seen any of its ports open.
+	BalancerState_BALANCER_STATE_UNSPECIFIED BalancerState = 0
+	BalancerState_BALANCER_STATE_WORKS       BalancerState = 1
+	// At least one of its ports takes no clients.
+	BalancerState_BALANCER_STATE_FAILS BalancerState = 2
+)
+
+// Enum value maps for BalancerState.
+var (
+	BalancerState_name = map[int32]string{
+		0: "BALANCER_STATE_UNSPECIFIED",
+		1: "BALANCER_STATE_WORKS",
+		2: "BALANCER_STATE_FAILS",
+	}
+	BalancerState_value = map[string]int32{
+		"BALANCER_STATE_UNSPECIFIED": 0,
+		"BALANCER_STATE_WORKS":       1,
+		"BALANCER_STATE_FAILS":       2,
+	}
+)
+
+func (x BalancerState) Enum() *BalancerState {
+	p := new(BalancerState)
+	*p = x
+	return p
+}
+
+func (x BalancerState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (BalancerState) Descriptor() protoreflect.EnumDescriptor {
+	return file_roster_v1_backend_proto_enumTypes[1].Descriptor()
+}
+
+func (BalancerState) Type() protoreflect.EnumType {
+	return &file_roster_v1_backend_proto_enumTypes[1]
+}
+
+func (x BalancerState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use BalancerState.Descriptor instead.
+func (BalancerState) EnumDescriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{1}
+}
 
 // RiskKind says why it is unsafe for a balancer to use a node or a port.
 type RiskKind int32
@@ -84,11 +197,11 @@ func (x RiskKind) String() string {
 }
 
 func (RiskKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_roster_v1_backend_proto_enumTypes[0].Descriptor()
+	return file_roster_v1_backend_proto_enumTypes[2].Descriptor()
 }
 
 func (RiskKind) Type() protoreflect.EnumType {
-	return &file_roster_v1_backend_proto_enumTypes[0]
+	return &file_roster_v1_backend_proto_enumTypes[2]
 }
 
 func (x RiskKind) Number() protoreflect.EnumNumber {
@@ -97,7 +210,7 @@ func (x RiskKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RiskKind.Descriptor instead.
 func (RiskKind) EnumDescriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{0}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{2}
 }
 
 // Traffic says which nodes get new clients. It is computed from one state.
@@ -306,6 +419,8 @@ type BackendServer struct {
 	Assigned    bool    `protobuf:"varint,6,opt,name=assigned,proto3" json:"assigned,omitempty"`
 	Verdict     Verdict `protobuf:"varint,7,opt,name=verdict,proto3,enum=roster.v1.Verdict" json:"verdict,omitempty"`
 	GetsClients bool    `protobuf:"varint,8,opt,name=gets_clients,json=getsClients,proto3" json:"gets_clients,omitempty"`
+	// It gets no clients only because a verifier must test it first.
+	AwaitsTest bool `protobuf:"varint,13,opt,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
 	// Its share of new clients, from 1 to 100.
 	Weight uint32 `protobuf:"varint,9,opt,name=weight,proto3" json:"weight,omitempty"`
 	// 0 unless planned work or the evening out of sessions has lowered `weight`
@@ -411,6 +526,13 @@ func (x *BackendServer) GetGetsClients() bool {
 	return false
 }
 
+func (x *BackendServer) GetAwaitsTest() bool {
+	if x != nil {
+		return x.AwaitsTest
+	}
+	return false
+}
+
 func (x *BackendServer) GetWeight() uint32 {
 	if x != nil {
 		return x.Weight
@@ -500,9 +622,11 @@ func (x *GetBackendsRequest) GetStale() bool {
 
 // The backends at one index.
 type GetBackendsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Traffic       *Traffic               `protobuf:"bytes,1,opt,name=traffic,proto3" json:"traffic,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Traffic *Traffic               `protobuf:"bytes,1,opt,name=traffic,proto3" json:"traffic,omitempty"`
+	Index   uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	// As in Status.
+	Balancers     []*Balancer `protobuf:"bytes,3,rep,name=balancers,proto3" json:"balancers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -549,6 +673,13 @@ func (x *GetBackendsResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *GetBackendsResponse) GetBalancers() []*Balancer {
+	if x != nil {
+		return x.Balancers
+	}
+	return nil
 }
 
 // The oldest state that the watch may send.
@@ -679,7 +810,13 @@ type Renderer struct {
 	Risks        []*BalancerRisk `protobuf:"bytes,7,rep,name=risks,proto3" json:"risks,omitempty"`
 	// The balancer's own addresses, from which it reaches the nodes. Empty if
 	// the file does not say which ports the balancer uses.
-	Addresses     []string `protobuf:"bytes,8,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Addresses []string `protobuf:"bytes,8,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	// The ports that clients dial. Empty if the file is not that of a balancer.
+	Ports []*BalancerPort `protobuf:"bytes,9,rep,name=ports,proto3" json:"ports,omitempty"`
+	// The ready servers that an operator has disabled in the balancer.
+	Disabled []*UnusableServers `protobuf:"bytes,10,rep,name=disabled,proto3" json:"disabled,omitempty"`
+	// Set while the renderer is silent: the leader's own test of the ports.
+	Tested        PortState `protobuf:"varint,11,opt,name=tested,proto3,enum=roster.v1.PortState" json:"tested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -770,6 +907,179 @@ func (x *Renderer) GetAddresses() []string {
 	return nil
 }
 
+func (x *Renderer) GetPorts() []*BalancerPort {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *Renderer) GetDisabled() []*UnusableServers {
+	if x != nil {
+		return x.Disabled
+	}
+	return nil
+}
+
+func (x *Renderer) GetTested() PortState {
+	if x != nil {
+		return x.Tested
+	}
+	return PortState_PORT_STATE_UNSPECIFIED
+}
+
+// BalancerPort is a port at which a balancer offers one backend.
+type BalancerPort struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in Backend.name.
+	Backend string `protobuf:"bytes,1,opt,name=backend,proto3" json:"backend,omitempty"`
+	Service string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// An IP address at which other hosts reach the port. Empty if it is not known.
+	Host string `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"`
+	Port uint32 `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
+	// Clients begin with a TLS handshake.
+	ImplicitTls bool `protobuf:"varint,5,opt,name=implicit_tls,json=implicitTls,proto3" json:"implicit_tls,omitempty"`
+	// Members ignore `closed` for a port that has never been open, since the
+	// balancer may run in another network namespace than its renderer.
+	State         PortState `protobuf:"varint,6,opt,name=state,proto3,enum=roster.v1.PortState" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalancerPort) Reset() {
+	*x = BalancerPort{}
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalancerPort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalancerPort) ProtoMessage() {}
+
+func (x *BalancerPort) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalancerPort.ProtoReflect.Descriptor instead.
+func (*BalancerPort) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *BalancerPort) GetBackend() string {
+	if x != nil {
+		return x.Backend
+	}
+	return ""
+}
+
+func (x *BalancerPort) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *BalancerPort) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *BalancerPort) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *BalancerPort) GetImplicitTls() bool {
+	if x != nil {
+		return x.ImplicitTls
+	}
+	return false
+}
+
+func (x *BalancerPort) GetState() PortState {
+	if x != nil {
+		return x.State
+	}
+	return PortState_PORT_STATE_UNSPECIFIED
+}
+
+// Balancer is what Roster knows about a balancer now.
+type Balancer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// That of its renderer.
+	Name          string          `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	State         BalancerState   `protobuf:"varint,2,opt,name=state,proto3,enum=roster.v1.BalancerState" json:"state,omitempty"`
+	Ports         []*BalancerPort `protobuf:"bytes,3,rep,name=ports,proto3" json:"ports,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Balancer) Reset() {
+	*x = Balancer{}
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Balancer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Balancer) ProtoMessage() {}
+
+func (x *Balancer) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Balancer.ProtoReflect.Descriptor instead.
+func (*Balancer) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Balancer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Balancer) GetState() BalancerState {
+	if x != nil {
+		return x.State
+	}
+	return BalancerState_BALANCER_STATE_UNSPECIFIED
+}
+
+func (x *Balancer) GetPorts() []*BalancerPort {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
 // BalancerRisk is one unsafe part of a balancer's config.
 type BalancerRisk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -795,7 +1105,7 @@ type BalancerRisk struct {
 
 func (x *BalancerRisk) Reset() {
 	*x = BalancerRisk{}
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +1117,7 @@ func (x *BalancerRisk) String() string {
 func (*BalancerRisk) ProtoMessage() {}
 
 func (x *BalancerRisk) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[8]
+	mi := &file_roster_v1_backend_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,7 +1130,7 @@ func (x *BalancerRisk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalancerRisk.ProtoReflect.Descriptor instead.
 func (*BalancerRisk) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BalancerRisk) GetKind() RiskKind {
@@ -892,7 +1202,7 @@ type UnusableServers struct {
 
 func (x *UnusableServers) Reset() {
 	*x = UnusableServers{}
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +1214,7 @@ func (x *UnusableServers) String() string {
 func (*UnusableServers) ProtoMessage() {}
 
 func (x *UnusableServers) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[9]
+	mi := &file_roster_v1_backend_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +1227,7 @@ func (x *UnusableServers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnusableServers.ProtoReflect.Descriptor instead.
 func (*UnusableServers) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UnusableServers) GetService() string {
@@ -941,7 +1251,8 @@ func (x *UnusableServers) GetNodes() []string {
 	return nil
 }
 
-// The result of a renderer's last attempt. Send one each minute.
+// The result of a renderer's last attempt. Send one each minute, or as often as
+// the answer says.
 type ReportRendererRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -954,14 +1265,18 @@ type ReportRendererRequest struct {
 	// At most 16. Members ignore them before schema 6.
 	Risks []*BalancerRisk `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
 	// As in Renderer, and at most 64. Members ignore them before schema 6.
-	Addresses     []string `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Addresses []string `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	// At most 256. Members ignore them before schema 6.
+	Ports []*BalancerPort `protobuf:"bytes,7,rep,name=ports,proto3" json:"ports,omitempty"`
+	// With the limits of `unusable`. Members ignore them before schema 6.
+	Disabled      []*UnusableServers `protobuf:"bytes,8,rep,name=disabled,proto3" json:"disabled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportRendererRequest) Reset() {
 	*x = ReportRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1288,7 @@ func (x *ReportRendererRequest) String() string {
 func (*ReportRendererRequest) ProtoMessage() {}
 
 func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[10]
+	mi := &file_roster_v1_backend_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1301,7 @@ func (x *ReportRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererRequest.ProtoReflect.Descriptor instead.
 func (*ReportRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReportRendererRequest) GetName() string {
@@ -1031,17 +1346,34 @@ func (x *ReportRendererRequest) GetAddresses() []string {
 	return nil
 }
 
+func (x *ReportRendererRequest) GetPorts() []*BalancerPort {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *ReportRendererRequest) GetDisabled() []*UnusableServers {
+	if x != nil {
+		return x.Disabled
+	}
+	return nil
+}
+
 // The index of the report.
 type ReportRendererResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// Set if the members ask for the next report after this time. If three are
+	// missing, the leader tests the balancer's ports.
+	Interval      *durationpb.Duration `protobuf:"bytes,2,opt,name=interval,proto3" json:"interval,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReportRendererResponse) Reset() {
 	*x = ReportRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1053,7 +1385,7 @@ func (x *ReportRendererResponse) String() string {
 func (*ReportRendererResponse) ProtoMessage() {}
 
 func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[11]
+	mi := &file_roster_v1_backend_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1066,7 +1398,7 @@ func (x *ReportRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRendererResponse.ProtoReflect.Descriptor instead.
 func (*ReportRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReportRendererResponse) GetIndex() uint64 {
@@ -1074,6 +1406,13 @@ func (x *ReportRendererResponse) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *ReportRendererResponse) GetInterval() *durationpb.Duration {
+	if x != nil {
+		return x.Interval
+	}
+	return nil
 }
 
 // The renderer to forget.
@@ -1087,7 +1426,7 @@ type ForgetRendererRequest struct {
 
 func (x *ForgetRendererRequest) Reset() {
 	*x = ForgetRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[12]
+	mi := &file_roster_v1_backend_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1099,7 +1438,7 @@ func (x *ForgetRendererRequest) String() string {
 func (*ForgetRendererRequest) ProtoMessage() {}
 
 func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[12]
+	mi := &file_roster_v1_backend_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1112,7 +1451,7 @@ func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForgetRendererRequest) GetRequestId() string {
@@ -1139,7 +1478,7 @@ type ForgetRendererResponse struct {
 
 func (x *ForgetRendererResponse) Reset() {
 	*x = ForgetRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[13]
+	mi := &file_roster_v1_backend_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1490,7 @@ func (x *ForgetRendererResponse) String() string {
 func (*ForgetRendererResponse) ProtoMessage() {}
 
 func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[13]
+	mi := &file_roster_v1_backend_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1503,7 @@ func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForgetRendererResponse) GetIndex() uint64 {
@@ -1178,7 +1517,7 @@ var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\x96\x02\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\x96\x02\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
@@ -1195,7 +1534,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x122\n" +
 	"\aservers\x18\x05 \x03(\v2\x18.roster.v1.BackendServerR\aservers\x12\x1f\n" +
 	"\vmixes_users\x18\x06 \x01(\bR\n" +
-	"mixesUsers\"\x93\x04\n" +
+	"mixesUsers\"\xb4\x04\n" +
 	"\rBackendServer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x16\n" +
@@ -1204,7 +1543,9 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x10balancer_address\x18\x05 \x01(\tR\x0fbalancerAddress\x12\x1a\n" +
 	"\bassigned\x18\x06 \x01(\bR\bassigned\x12,\n" +
 	"\averdict\x18\a \x01(\x0e2\x12.roster.v1.VerdictR\averdict\x12!\n" +
-	"\fgets_clients\x18\b \x01(\bR\vgetsClients\x12\x16\n" +
+	"\fgets_clients\x18\b \x01(\bR\vgetsClients\x12\x1f\n" +
+	"\vawaits_test\x18\r \x01(\bR\n" +
+	"awaitsTest\x12\x16\n" +
 	"\x06weight\x18\t \x01(\rR\x06weight\x12%\n" +
 	"\x0elasting_weight\x18\f \x01(\rR\rlastingWeight\x12\x1a\n" +
 	"\bsoftware\x18\n" +
@@ -1213,10 +1554,11 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05trust\x18( \x01(\v2\x17.roster.v1.AddressTrustR\x05trust\x12>\n" +
 	"\fcertificates\x18) \x03(\v2\x1a.roster.v1.MailCertificateR\fcertificates\"*\n" +
 	"\x12GetBackendsRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"Y\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\"\x8c\x01\n" +
 	"\x13GetBackendsResponse\x12,\n" +
 	"\atraffic\x18\x01 \x01(\v2\x12.roster.v1.TrafficR\atraffic\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"M\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x121\n" +
+	"\tbalancers\x18\x03 \x03(\v2\x13.roster.v1.BalancerR\tbalancers\"M\n" +
 	"\x14WatchBackendsRequest\x12\x1f\n" +
 	"\vafter_index\x18\x01 \x01(\x04R\n" +
 	"afterIndex\x12\x14\n" +
@@ -1224,7 +1566,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xb6\x02\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xcb\x03\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
@@ -1234,7 +1576,22 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\bunusable\x18\x05 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x06 \x01(\bR\fplainToNodes\x12-\n" +
 	"\x05risks\x18\a \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
-	"\taddresses\x18\b \x03(\tR\taddresses\"\xf2\x01\n" +
+	"\taddresses\x18\b \x03(\tR\taddresses\x12-\n" +
+	"\x05ports\x18\t \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
+	"\bdisabled\x18\n" +
+	" \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\x12,\n" +
+	"\x06tested\x18\v \x01(\x0e2\x14.roster.v1.PortStateR\x06tested\"\xb9\x01\n" +
+	"\fBalancerPort\x12\x18\n" +
+	"\abackend\x18\x01 \x01(\tR\abackend\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
+	"\x04host\x18\x03 \x01(\tR\x04host\x12\x12\n" +
+	"\x04port\x18\x04 \x01(\rR\x04port\x12!\n" +
+	"\fimplicit_tls\x18\x05 \x01(\bR\vimplicitTls\x12*\n" +
+	"\x05state\x18\x06 \x01(\x0e2\x14.roster.v1.PortStateR\x05state\"}\n" +
+	"\bBalancer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x18.roster.v1.BalancerStateR\x05state\x12-\n" +
+	"\x05ports\x18\x03 \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\"\xf2\x01\n" +
 	"\fBalancerRisk\x12'\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x13.roster.v1.RiskKindR\x04kind\x12\x19\n" +
 	"\bleft_out\x18\x02 \x01(\bR\aleftOut\x12\x1a\n" +
@@ -1248,22 +1605,35 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x0fUnusableServers\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xf0\x01\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xd7\x02\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
 	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
-	"\taddresses\x18\x06 \x03(\tR\taddresses\".\n" +
+	"\taddresses\x18\x06 \x03(\tR\taddresses\x12-\n" +
+	"\x05ports\x18\a \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
+	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\"e\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"J\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x125\n" +
+	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\".\n" +
 	"\x16ForgetRendererResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index*\x80\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index*\x85\x01\n" +
+	"\tPortState\x12\x1a\n" +
+	"\x16PORT_STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fPORT_STATE_OPEN\x10\x01\x12\x15\n" +
+	"\x11PORT_STATE_CLOSED\x10\x02\x12\x16\n" +
+	"\x12PORT_STATE_STALLED\x10\x03\x12\x18\n" +
+	"\x14PORT_STATE_UNREACHED\x10\x04*c\n" +
+	"\rBalancerState\x12\x1e\n" +
+	"\x1aBALANCER_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14BALANCER_STATE_WORKS\x10\x01\x12\x18\n" +
+	"\x14BALANCER_STATE_FAILS\x10\x02*\x80\x02\n" +
 	"\bRiskKind\x12\x19\n" +
 	"\x15RISK_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RISK_KIND_TRUSTED\x10\x01\x12\x1b\n" +
@@ -1292,61 +1662,76 @@ func file_roster_v1_backend_proto_rawDescGZIP() []byte {
 	return file_roster_v1_backend_proto_rawDescData
 }
 
-var file_roster_v1_backend_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_roster_v1_backend_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_roster_v1_backend_proto_goTypes = []any{
-	(RiskKind)(0),                  // 0: roster.v1.RiskKind
-	(*Traffic)(nil),                // 1: roster.v1.Traffic
-	(*Backend)(nil),                // 2: roster.v1.Backend
-	(*BackendServer)(nil),          // 3: roster.v1.BackendServer
-	(*GetBackendsRequest)(nil),     // 4: roster.v1.GetBackendsRequest
-	(*GetBackendsResponse)(nil),    // 5: roster.v1.GetBackendsResponse
-	(*WatchBackendsRequest)(nil),   // 6: roster.v1.WatchBackendsRequest
-	(*WatchBackendsResponse)(nil),  // 7: roster.v1.WatchBackendsResponse
-	(*Renderer)(nil),               // 8: roster.v1.Renderer
-	(*BalancerRisk)(nil),           // 9: roster.v1.BalancerRisk
-	(*UnusableServers)(nil),        // 10: roster.v1.UnusableServers
-	(*ReportRendererRequest)(nil),  // 11: roster.v1.ReportRendererRequest
-	(*ReportRendererResponse)(nil), // 12: roster.v1.ReportRendererResponse
-	(*ForgetRendererRequest)(nil),  // 13: roster.v1.ForgetRendererRequest
-	(*ForgetRendererResponse)(nil), // 14: roster.v1.ForgetRendererResponse
-	(*Dns)(nil),                    // 15: roster.v1.Dns
-	(*Endpoint)(nil),               // 16: roster.v1.Endpoint
-	(Verdict)(0),                   // 17: roster.v1.Verdict
-	(*AddressTrust)(nil),           // 18: roster.v1.AddressTrust
-	(*MailCertificate)(nil),        // 19: roster.v1.MailCertificate
-	(*timestamppb.Timestamp)(nil),  // 20: google.protobuf.Timestamp
+	(PortState)(0),                 // 0: roster.v1.PortState
+	(BalancerState)(0),             // 1: roster.v1.BalancerState
+	(RiskKind)(0),                  // 2: roster.v1.RiskKind
+	(*Traffic)(nil),                // 3: roster.v1.Traffic
+	(*Backend)(nil),                // 4: roster.v1.Backend
+	(*BackendServer)(nil),          // 5: roster.v1.BackendServer
+	(*GetBackendsRequest)(nil),     // 6: roster.v1.GetBackendsRequest
+	(*GetBackendsResponse)(nil),    // 7: roster.v1.GetBackendsResponse
+	(*WatchBackendsRequest)(nil),   // 8: roster.v1.WatchBackendsRequest
+	(*WatchBackendsResponse)(nil),  // 9: roster.v1.WatchBackendsResponse
+	(*Renderer)(nil),               // 10: roster.v1.Renderer
+	(*BalancerPort)(nil),           // 11: roster.v1.BalancerPort
+	(*Balancer)(nil),               // 12: roster.v1.Balancer
+	(*BalancerRisk)(nil),           // 13: roster.v1.BalancerRisk
+	(*UnusableServers)(nil),        // 14: roster.v1.UnusableServers
+	(*ReportRendererRequest)(nil),  // 15: roster.v1.ReportRendererRequest
+	(*ReportRendererResponse)(nil), // 16: roster.v1.ReportRendererResponse
+	(*ForgetRendererRequest)(nil),  // 17: roster.v1.ForgetRendererRequest
+	(*ForgetRendererResponse)(nil), // 18: roster.v1.ForgetRendererResponse
+	(*Dns)(nil),                    // 19: roster.v1.Dns
+	(*Endpoint)(nil),               // 20: roster.v1.Endpoint
+	(Verdict)(0),                   // 21: roster.v1.Verdict
+	(*AddressTrust)(nil),           // 22: roster.v1.AddressTrust
+	(*MailCertificate)(nil),        // 23: roster.v1.MailCertificate
+	(*timestamppb.Timestamp)(nil),  // 24: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),    // 25: google.protobuf.Duration
 }
 var file_roster_v1_backend_proto_depIdxs = []int32{
-	2,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	15, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
-	2,  // 2: roster.v1.Traffic.former_backends:type_name -> roster.v1.Backend
-	3,  // 3: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	16, // 4: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	17, // 5: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	18, // 6: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
-	19, // 7: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
-	1,  // 8: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	1,  // 9: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	20, // 10: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
-	10, // 11: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
-	9,  // 12: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
-	0,  // 13: roster.v1.BalancerRisk.kind:type_name -> roster.v1.RiskKind
-	10, // 14: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
-	9,  // 15: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
-	4,  // 16: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	6,  // 17: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	11, // 18: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	13, // 19: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
-	5,  // 20: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	7,  // 21: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	12, // 22: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	14, // 23: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
-	20, // [20:24] is the sub-list for method output_type
-	16, // [16:20] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	4,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
+	19, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
+	4,  // 2: roster.v1.Traffic.former_backends:type_name -> roster.v1.Backend
+	5,  // 3: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
+	20, // 4: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	21, // 5: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	22, // 6: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
+	23, // 7: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
+	3,  // 8: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	12, // 9: roster.v1.GetBackendsResponse.balancers:type_name -> roster.v1.Balancer
+	3,  // 10: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
+	24, // 11: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	14, // 12: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
+	13, // 13: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
+	11, // 14: roster.v1.Renderer.ports:type_name -> roster.v1.BalancerPort
+	14, // 15: roster.v1.Renderer.disabled:type_name -> roster.v1.UnusableServers
+	0,  // 16: roster.v1.Renderer.tested:type_name -> roster.v1.PortState
+	0,  // 17: roster.v1.BalancerPort.state:type_name -> roster.v1.PortState
+	1,  // 18: roster.v1.Balancer.state:type_name -> roster.v1.BalancerState
+	11, // 19: roster.v1.Balancer.ports:type_name -> roster.v1.BalancerPort
+	2,  // 20: roster.v1.BalancerRisk.kind:type_name -> roster.v1.RiskKind
+	14, // 21: roster.v1.ReportRendererRequest.unusable:type_name -> roster.v1.UnusableServers
+	13, // 22: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
+	11, // 23: roster.v1.ReportRendererRequest.ports:type_name -> roster.v1.BalancerPort
+	14, // 24: roster.v1.ReportRendererRequest.disabled:type_name -> roster.v1.UnusableServers
+	25, // 25: roster.v1.ReportRendererResponse.interval:type_name -> google.protobuf.Duration
+	6,  // 26: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	8,  // 27: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	15, // 28: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	17, // 29: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	7,  // 30: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	9,  // 31: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	16, // 32: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	18, // 33: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	30, // [30:34] is the sub-list for method output_type
+	26, // [26:30] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }
@@ -1363,8 +1748,8 @@ func file_roster_v1_backend_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_backend_proto_rawDesc), len(file_roster_v1_backend_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   14,
+			NumEnums:      3,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1297,6 +1297,8 @@ type Status struct {
 	Spares []*Spare `protobuf:"bytes,83,rep,name=spares,proto3" json:"spares,omitempty"`
 	// The verifiers, sorted by name.
 	Verifiers []*VerifierStatus `protobuf:"bytes,84,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	// The balancers whose renderers report, sorted by name.
+	Balancers []*Balancer `protobuf:"bytes,85,rep,name=balancers,proto3" json:"balancers,omitempty"`
 	// The facts behind state, findings and sentences. Like the sentences, it has
 	// only the first ten of many similar ones.
 	Problems      []*Problem `protobuf:"bytes,90,rep,name=problems,proto3" json:"problems,omitempty"`
@@ -1582,6 +1584,13 @@ func (x *Status) GetSpares() []*Spare {
 func (x *Status) GetVerifiers() []*VerifierStatus {
 	if x != nil {
 		return x.Verifiers
+	}
+	return nil
+}
+
+func (x *Status) GetBalancers() []*Balancer {
+	if x != nil {
+		return x.Balancers
 	}
 	return nil
 }
@@ -2566,7 +2575,7 @@ var File_roster_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\x99\x02\n" +
+	"\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\x99\x02\n" +
 	"\aCluster\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2665,7 +2674,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xcc\r\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xff\r\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2707,7 +2716,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x13offline_user_groups\x18Q \x01(\rR\x11offlineUserGroups\x12.\n" +
 	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x12(\n" +
 	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x127\n" +
-	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x12.\n" +
+	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x121\n" +
+	"\tbalancers\x18U \x03(\v2\x13.roster.v1.BalancerR\tbalancers\x12.\n" +
 	"\bproblems\x18Z \x03(\v2\x12.roster.v1.ProblemR\bproblems\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
@@ -2867,10 +2877,11 @@ var file_roster_v1_cluster_proto_goTypes = []any{
 	(*Maintenance)(nil),                // 44: roster.v1.Maintenance
 	(*Spare)(nil),                      // 45: roster.v1.Spare
 	(*VerifierStatus)(nil),             // 46: roster.v1.VerifierStatus
-	(*Problem)(nil),                    // 47: roster.v1.Problem
-	(Severity)(0),                      // 48: roster.v1.Severity
-	(*Subject)(nil),                    // 49: roster.v1.Subject
-	(*Event)(nil),                      // 50: roster.v1.Event
+	(*Balancer)(nil),                   // 47: roster.v1.Balancer
+	(*Problem)(nil),                    // 48: roster.v1.Problem
+	(Severity)(0),                      // 49: roster.v1.Severity
+	(*Subject)(nil),                    // 50: roster.v1.Subject
+	(*Event)(nil),                      // 51: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
@@ -2910,48 +2921,49 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	13, // 34: roster.v1.Status.findings:type_name -> roster.v1.Finding
 	45, // 35: roster.v1.Status.spares:type_name -> roster.v1.Spare
 	46, // 36: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
-	47, // 37: roster.v1.Status.problems:type_name -> roster.v1.Problem
-	33, // 38: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 39: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 40: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 41: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	48, // 42: roster.v1.Finding.severity:type_name -> roster.v1.Severity
-	49, // 43: roster.v1.Finding.subject:type_name -> roster.v1.Subject
-	12, // 44: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 45: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 46: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 47: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 48: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 49: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 50: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 51: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	50, // 52: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 53: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 54: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 55: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 56: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 57: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 58: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 59: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 60: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 61: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 62: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 63: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 64: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 65: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 66: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 67: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 68: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 69: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 70: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 71: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 72: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 73: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	66, // [66:74] is the sub-list for method output_type
-	58, // [58:66] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	47, // 37: roster.v1.Status.balancers:type_name -> roster.v1.Balancer
+	48, // 38: roster.v1.Status.problems:type_name -> roster.v1.Problem
+	33, // 39: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	33, // 40: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	33, // 41: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	33, // 42: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	49, // 43: roster.v1.Finding.severity:type_name -> roster.v1.Severity
+	50, // 44: roster.v1.Finding.subject:type_name -> roster.v1.Subject
+	12, // 45: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	31, // 46: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	31, // 47: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	12, // 48: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	31, // 49: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	31, // 50: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	31, // 51: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	31, // 52: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	51, // 53: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 54: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 55: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 56: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 57: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	8,  // 58: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	14, // 59: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	16, // 60: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	18, // 61: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	20, // 62: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	22, // 63: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	24, // 64: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	26, // 65: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	28, // 66: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	15, // 67: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	17, // 68: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	19, // 69: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	21, // 70: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	23, // 71: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	25, // 72: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	27, // 73: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	29, // 74: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	67, // [67:75] is the sub-list for method output_type
+	59, // [59:67] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2960,6 +2972,7 @@ func file_roster_v1_cluster_proto_init() {
 		return
 	}
 	file_roster_v1_authority_proto_init()
+	file_roster_v1_backend_proto_init()
 	file_roster_v1_event_proto_init()
 	file_roster_v1_guard_proto_init()
 	file_roster_v1_health_proto_init()

@@ -305,11 +305,13 @@ type ServiceHealth struct {
 	Signals []*Signal `protobuf:"bytes,3,rep,name=signals,proto3" json:"signals,omitempty"`
 	// The service is not assigned, so the grade is what a start would probably get.
 	Idle bool `protobuf:"varint,4,opt,name=idle,proto3" json:"idle,omitempty"`
-	// The grade is good, and the last check has passed.
+	// The grade is good, the last check has passed, and it is not unproven.
 	KnownToWork bool `protobuf:"varint,5,opt,name=known_to_work,json=knownToWork,proto3" json:"known_to_work,omitempty"`
 	// The parts of the default check. One without a value was not tried, and its
 	// detail says why.
-	Parts         []*Signal `protobuf:"bytes,6,rep,name=parts,proto3" json:"parts,omitempty"`
+	Parts []*Signal `protobuf:"bytes,6,rep,name=parts,proto3" json:"parts,omitempty"`
+	// It has not done a client's work since its node was changed.
+	Unproven      bool `protobuf:"varint,7,opt,name=unproven,proto3" json:"unproven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -384,6 +386,13 @@ func (x *ServiceHealth) GetParts() []*Signal {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *ServiceHealth) GetUnproven() bool {
+	if x != nil {
+		return x.Unproven
+	}
+	return false
 }
 
 // ServiceGrade is the grade of one service on one node.
@@ -522,14 +531,15 @@ const file_roster_v1_health_proto_rawDesc = "" +
 	"\n" +
 	"uncompared\x18\v \x01(\bR\n" +
 	"uncompared\x122\n" +
-	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xdf\x01\n" +
+	"\tdiagnosis\x18\f \x01(\v2\x14.roster.v1.DiagnosisR\tdiagnosis\"\xfb\x01\n" +
 	"\rServiceHealth\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12&\n" +
 	"\x05grade\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05grade\x12+\n" +
 	"\asignals\x18\x03 \x03(\v2\x11.roster.v1.SignalR\asignals\x12\x12\n" +
 	"\x04idle\x18\x04 \x01(\bR\x04idle\x12\"\n" +
 	"\rknown_to_work\x18\x05 \x01(\bR\vknownToWork\x12'\n" +
-	"\x05parts\x18\x06 \x03(\v2\x11.roster.v1.SignalR\x05parts\"d\n" +
+	"\x05parts\x18\x06 \x03(\v2\x11.roster.v1.SignalR\x05parts\x12\x1a\n" +
+	"\bunproven\x18\a \x01(\bR\bunproven\"d\n" +
 	"\fServiceGrade\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12&\n" +

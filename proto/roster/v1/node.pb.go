@@ -958,8 +958,11 @@ type Node struct {
 	// It is suspect because its heartbeats are missing, and not only because its
 	// connection has ended.
 	MissedHeartbeats bool `protobuf:"varint,86,opt,name=missed_heartbeats,json=missedHeartbeats,proto3" json:"missed_heartbeats,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The services that have not done a client's work since the node was changed,
+	// sorted by service.
+	Unproven      []*Unproven `protobuf:"bytes,87,rep,name=unproven,proto3" json:"unproven,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
@@ -1286,6 +1289,87 @@ func (x *Node) GetMissedHeartbeats() bool {
 	return false
 }
 
+func (x *Node) GetUnproven() []*Unproven {
+	if x != nil {
+		return x.Unproven
+	}
+	return nil
+}
+
+// Unproven says that a service has not done a client's work since a change.
+// Beside proven peers, it gets few clients or none.
+type Unproven struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Service string                 `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
+	// When a maintenance's work or a start began, or when its clients failed; the
+	// leader's time.
+	ChangeTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
+	// A verifier can test it, so it gets no other clients until then.
+	AwaitsTest bool `protobuf:"varint,3,opt,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
+	// Why its last test has failed. Null if none has.
+	Failure       *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unproven) Reset() {
+	*x = Unproven{}
+	mi := &file_roster_v1_node_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unproven) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unproven) ProtoMessage() {}
+
+func (x *Unproven) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_node_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unproven.ProtoReflect.Descriptor instead.
+func (*Unproven) Descriptor() ([]byte, []int) {
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Unproven) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *Unproven) GetChangeTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ChangeTime
+	}
+	return nil
+}
+
+func (x *Unproven) GetAwaitsTest() bool {
+	if x != nil {
+		return x.AwaitsTest
+	}
+	return false
+}
+
+func (x *Unproven) GetFailure() *Reason {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 // Lists all nodes.
 type ListNodesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1301,7 +1385,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[8]
+	mi := &file_roster_v1_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1313,7 +1397,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[8]
+	mi := &file_roster_v1_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1326,7 +1410,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -1363,7 +1447,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[9]
+	mi := &file_roster_v1_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1459,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[9]
+	mi := &file_roster_v1_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1472,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -1423,7 +1507,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[10]
+	mi := &file_roster_v1_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1519,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[10]
+	mi := &file_roster_v1_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1532,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetNodeRequest) GetId() string {
@@ -1478,7 +1562,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[11]
+	mi := &file_roster_v1_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1490,7 +1574,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[11]
+	mi := &file_roster_v1_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1503,7 +1587,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -1541,7 +1625,7 @@ type WatchNodesRequest struct {
 
 func (x *WatchNodesRequest) Reset() {
 	*x = WatchNodesRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[12]
+	mi := &file_roster_v1_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1637,7 @@ func (x *WatchNodesRequest) String() string {
 func (*WatchNodesRequest) ProtoMessage() {}
 
 func (x *WatchNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[12]
+	mi := &file_roster_v1_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1650,7 @@ func (x *WatchNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchNodesRequest.ProtoReflect.Descriptor instead.
 func (*WatchNodesRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WatchNodesRequest) GetAfterIndex() uint64 {
@@ -1601,7 +1685,7 @@ type WatchNodesResponse struct {
 
 func (x *WatchNodesResponse) Reset() {
 	*x = WatchNodesResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[13]
+	mi := &file_roster_v1_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1613,7 +1697,7 @@ func (x *WatchNodesResponse) String() string {
 func (*WatchNodesResponse) ProtoMessage() {}
 
 func (x *WatchNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[13]
+	mi := &file_roster_v1_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1626,7 +1710,7 @@ func (x *WatchNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchNodesResponse.ProtoReflect.Descriptor instead.
 func (*WatchNodesResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *WatchNodesResponse) GetIndex() uint64 {
@@ -1685,7 +1769,7 @@ type UpdateNodeRequest struct {
 
 func (x *UpdateNodeRequest) Reset() {
 	*x = UpdateNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[14]
+	mi := &file_roster_v1_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1781,7 @@ func (x *UpdateNodeRequest) String() string {
 func (*UpdateNodeRequest) ProtoMessage() {}
 
 func (x *UpdateNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[14]
+	mi := &file_roster_v1_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1794,7 @@ func (x *UpdateNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodeRequest.ProtoReflect.Descriptor instead.
 func (*UpdateNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateNodeRequest) GetRequestId() string {
@@ -1780,7 +1864,7 @@ type UpdateNodeResponse struct {
 
 func (x *UpdateNodeResponse) Reset() {
 	*x = UpdateNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[15]
+	mi := &file_roster_v1_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +1876,7 @@ func (x *UpdateNodeResponse) String() string {
 func (*UpdateNodeResponse) ProtoMessage() {}
 
 func (x *UpdateNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[15]
+	mi := &file_roster_v1_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +1889,7 @@ func (x *UpdateNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodeResponse.ProtoReflect.Descriptor instead.
 func (*UpdateNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateNodeResponse) GetIndex() uint64 {
@@ -1833,7 +1917,7 @@ type UpdateNodesRequest struct {
 
 func (x *UpdateNodesRequest) Reset() {
 	*x = UpdateNodesRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[16]
+	mi := &file_roster_v1_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +1929,7 @@ func (x *UpdateNodesRequest) String() string {
 func (*UpdateNodesRequest) ProtoMessage() {}
 
 func (x *UpdateNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[16]
+	mi := &file_roster_v1_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +1942,7 @@ func (x *UpdateNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodesRequest.ProtoReflect.Descriptor instead.
 func (*UpdateNodesRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{16}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateNodesRequest) GetUpdates() []*UpdateNodeRequest {
@@ -1878,7 +1962,7 @@ type UpdateNodesResponse struct {
 
 func (x *UpdateNodesResponse) Reset() {
 	*x = UpdateNodesResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[17]
+	mi := &file_roster_v1_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +1974,7 @@ func (x *UpdateNodesResponse) String() string {
 func (*UpdateNodesResponse) ProtoMessage() {}
 
 func (x *UpdateNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[17]
+	mi := &file_roster_v1_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +1987,7 @@ func (x *UpdateNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodesResponse.ProtoReflect.Descriptor instead.
 func (*UpdateNodesResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{17}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UpdateNodesResponse) GetResults() []*UpdateNodesResult {
@@ -1927,7 +2011,7 @@ type UpdateNodesResult struct {
 
 func (x *UpdateNodesResult) Reset() {
 	*x = UpdateNodesResult{}
-	mi := &file_roster_v1_node_proto_msgTypes[18]
+	mi := &file_roster_v1_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2023,7 @@ func (x *UpdateNodesResult) String() string {
 func (*UpdateNodesResult) ProtoMessage() {}
 
 func (x *UpdateNodesResult) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[18]
+	mi := &file_roster_v1_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2036,7 @@ func (x *UpdateNodesResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodesResult.ProtoReflect.Descriptor instead.
 func (*UpdateNodesResult) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{18}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateNodesResult) GetIndex() uint64 {
@@ -1996,7 +2080,7 @@ type CordonNodeRequest struct {
 
 func (x *CordonNodeRequest) Reset() {
 	*x = CordonNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[19]
+	mi := &file_roster_v1_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2092,7 @@ func (x *CordonNodeRequest) String() string {
 func (*CordonNodeRequest) ProtoMessage() {}
 
 func (x *CordonNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[19]
+	mi := &file_roster_v1_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2105,7 @@ func (x *CordonNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNodeRequest.ProtoReflect.Descriptor instead.
 func (*CordonNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{19}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CordonNodeRequest) GetRequestId() string {
@@ -2063,7 +2147,7 @@ type CordonNodeResponse struct {
 
 func (x *CordonNodeResponse) Reset() {
 	*x = CordonNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[20]
+	mi := &file_roster_v1_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2159,7 @@ func (x *CordonNodeResponse) String() string {
 func (*CordonNodeResponse) ProtoMessage() {}
 
 func (x *CordonNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[20]
+	mi := &file_roster_v1_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2172,7 @@ func (x *CordonNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNodeResponse.ProtoReflect.Descriptor instead.
 func (*CordonNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{20}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CordonNodeResponse) GetIndex() uint64 {
@@ -2117,7 +2201,7 @@ type UncordonNodeRequest struct {
 
 func (x *UncordonNodeRequest) Reset() {
 	*x = UncordonNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[21]
+	mi := &file_roster_v1_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2213,7 @@ func (x *UncordonNodeRequest) String() string {
 func (*UncordonNodeRequest) ProtoMessage() {}
 
 func (x *UncordonNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[21]
+	mi := &file_roster_v1_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2226,7 @@ func (x *UncordonNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncordonNodeRequest.ProtoReflect.Descriptor instead.
 func (*UncordonNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{21}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UncordonNodeRequest) GetRequestId() string {
@@ -2177,7 +2261,7 @@ type UncordonNodeResponse struct {
 
 func (x *UncordonNodeResponse) Reset() {
 	*x = UncordonNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[22]
+	mi := &file_roster_v1_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2273,7 @@ func (x *UncordonNodeResponse) String() string {
 func (*UncordonNodeResponse) ProtoMessage() {}
 
 func (x *UncordonNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[22]
+	mi := &file_roster_v1_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2286,7 @@ func (x *UncordonNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncordonNodeResponse.ProtoReflect.Descriptor instead.
 func (*UncordonNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{22}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UncordonNodeResponse) GetIndex() uint64 {
@@ -2240,7 +2324,7 @@ type DrainNodeRequest struct {
 
 func (x *DrainNodeRequest) Reset() {
 	*x = DrainNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[23]
+	mi := &file_roster_v1_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2336,7 @@ func (x *DrainNodeRequest) String() string {
 func (*DrainNodeRequest) ProtoMessage() {}
 
 func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[23]
+	mi := &file_roster_v1_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2349,7 @@ func (x *DrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*DrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{23}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainNodeRequest) GetRequestId() string {
@@ -2327,7 +2411,7 @@ type DrainNodeResponse struct {
 
 func (x *DrainNodeResponse) Reset() {
 	*x = DrainNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[24]
+	mi := &file_roster_v1_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2339,7 +2423,7 @@ func (x *DrainNodeResponse) String() string {
 func (*DrainNodeResponse) ProtoMessage() {}
 
 func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[24]
+	mi := &file_roster_v1_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2352,7 +2436,7 @@ func (x *DrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*DrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{24}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainNodeResponse) GetIndex() uint64 {
@@ -2395,7 +2479,7 @@ type UndrainNodeRequest struct {
 
 func (x *UndrainNodeRequest) Reset() {
 	*x = UndrainNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[25]
+	mi := &file_roster_v1_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +2491,7 @@ func (x *UndrainNodeRequest) String() string {
 func (*UndrainNodeRequest) ProtoMessage() {}
 
 func (x *UndrainNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[25]
+	mi := &file_roster_v1_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +2504,7 @@ func (x *UndrainNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainNodeRequest.ProtoReflect.Descriptor instead.
 func (*UndrainNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{25}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndrainNodeRequest) GetRequestId() string {
@@ -2455,7 +2539,7 @@ type UndrainNodeResponse struct {
 
 func (x *UndrainNodeResponse) Reset() {
 	*x = UndrainNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[26]
+	mi := &file_roster_v1_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2551,7 @@ func (x *UndrainNodeResponse) String() string {
 func (*UndrainNodeResponse) ProtoMessage() {}
 
 func (x *UndrainNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[26]
+	mi := &file_roster_v1_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2564,7 @@ func (x *UndrainNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainNodeResponse.ProtoReflect.Descriptor instead.
 func (*UndrainNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{26}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UndrainNodeResponse) GetIndex() uint64 {
@@ -2512,7 +2596,7 @@ type ActivateNodeRequest struct {
 
 func (x *ActivateNodeRequest) Reset() {
 	*x = ActivateNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[27]
+	mi := &file_roster_v1_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2608,7 @@ func (x *ActivateNodeRequest) String() string {
 func (*ActivateNodeRequest) ProtoMessage() {}
 
 func (x *ActivateNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[27]
+	mi := &file_roster_v1_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2621,7 @@ func (x *ActivateNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNodeRequest.ProtoReflect.Descriptor instead.
 func (*ActivateNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{27}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ActivateNodeRequest) GetRequestId() string {
@@ -2579,7 +2663,7 @@ type ActivateNodeResponse struct {
 
 func (x *ActivateNodeResponse) Reset() {
 	*x = ActivateNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[28]
+	mi := &file_roster_v1_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2675,7 @@ func (x *ActivateNodeResponse) String() string {
 func (*ActivateNodeResponse) ProtoMessage() {}
 
 func (x *ActivateNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[28]
+	mi := &file_roster_v1_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2688,7 @@ func (x *ActivateNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNodeResponse.ProtoReflect.Descriptor instead.
 func (*ActivateNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{28}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ActivateNodeResponse) GetIndex() uint64 {
@@ -2633,7 +2717,7 @@ type DeactivateNodeRequest struct {
 
 func (x *DeactivateNodeRequest) Reset() {
 	*x = DeactivateNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[29]
+	mi := &file_roster_v1_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2645,7 +2729,7 @@ func (x *DeactivateNodeRequest) String() string {
 func (*DeactivateNodeRequest) ProtoMessage() {}
 
 func (x *DeactivateNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[29]
+	mi := &file_roster_v1_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2658,7 +2742,7 @@ func (x *DeactivateNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeactivateNodeRequest.ProtoReflect.Descriptor instead.
 func (*DeactivateNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{29}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeactivateNodeRequest) GetRequestId() string {
@@ -2693,7 +2777,7 @@ type DeactivateNodeResponse struct {
 
 func (x *DeactivateNodeResponse) Reset() {
 	*x = DeactivateNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[30]
+	mi := &file_roster_v1_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2789,7 @@ func (x *DeactivateNodeResponse) String() string {
 func (*DeactivateNodeResponse) ProtoMessage() {}
 
 func (x *DeactivateNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[30]
+	mi := &file_roster_v1_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2802,7 @@ func (x *DeactivateNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeactivateNodeResponse.ProtoReflect.Descriptor instead.
 func (*DeactivateNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{30}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeactivateNodeResponse) GetIndex() uint64 {
@@ -2747,7 +2831,7 @@ type AdoptNodeRequest struct {
 
 func (x *AdoptNodeRequest) Reset() {
 	*x = AdoptNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[31]
+	mi := &file_roster_v1_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +2843,7 @@ func (x *AdoptNodeRequest) String() string {
 func (*AdoptNodeRequest) ProtoMessage() {}
 
 func (x *AdoptNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[31]
+	mi := &file_roster_v1_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +2856,7 @@ func (x *AdoptNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNodeRequest.ProtoReflect.Descriptor instead.
 func (*AdoptNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{31}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AdoptNodeRequest) GetRequestId() string {
@@ -2807,7 +2891,7 @@ type AdoptNodeResponse struct {
 
 func (x *AdoptNodeResponse) Reset() {
 	*x = AdoptNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[32]
+	mi := &file_roster_v1_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2903,7 @@ func (x *AdoptNodeResponse) String() string {
 func (*AdoptNodeResponse) ProtoMessage() {}
 
 func (x *AdoptNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[32]
+	mi := &file_roster_v1_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2916,7 @@ func (x *AdoptNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNodeResponse.ProtoReflect.Descriptor instead.
 func (*AdoptNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{32}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AdoptNodeResponse) GetIndex() uint64 {
@@ -2863,7 +2947,7 @@ type RetryNodeRequest struct {
 
 func (x *RetryNodeRequest) Reset() {
 	*x = RetryNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[33]
+	mi := &file_roster_v1_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2959,7 @@ func (x *RetryNodeRequest) String() string {
 func (*RetryNodeRequest) ProtoMessage() {}
 
 func (x *RetryNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[33]
+	mi := &file_roster_v1_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2972,7 @@ func (x *RetryNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNodeRequest.ProtoReflect.Descriptor instead.
 func (*RetryNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{33}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RetryNodeRequest) GetRequestId() string {
@@ -2930,7 +3014,7 @@ type RetryNodeResponse struct {
 
 func (x *RetryNodeResponse) Reset() {
 	*x = RetryNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[34]
+	mi := &file_roster_v1_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3026,7 @@ func (x *RetryNodeResponse) String() string {
 func (*RetryNodeResponse) ProtoMessage() {}
 
 func (x *RetryNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[34]
+	mi := &file_roster_v1_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3039,7 @@ func (x *RetryNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNodeResponse.ProtoReflect.Descriptor instead.
 func (*RetryNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{34}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RetryNodeResponse) GetIndex() uint64 {
@@ -2986,7 +3070,7 @@ type ReplaceNodeRequest struct {
 
 func (x *ReplaceNodeRequest) Reset() {
 	*x = ReplaceNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[35]
+	mi := &file_roster_v1_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3082,7 @@ func (x *ReplaceNodeRequest) String() string {
 func (*ReplaceNodeRequest) ProtoMessage() {}
 
 func (x *ReplaceNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[35]
+	mi := &file_roster_v1_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3095,7 @@ func (x *ReplaceNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNodeRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{35}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplaceNodeRequest) GetRequestId() string {
@@ -3053,7 +3137,7 @@ type ReplaceNodeResponse struct {
 
 func (x *ReplaceNodeResponse) Reset() {
 	*x = ReplaceNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[36]
+	mi := &file_roster_v1_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3065,7 +3149,7 @@ func (x *ReplaceNodeResponse) String() string {
 func (*ReplaceNodeResponse) ProtoMessage() {}
 
 func (x *ReplaceNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[36]
+	mi := &file_roster_v1_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3078,7 +3162,7 @@ func (x *ReplaceNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNodeResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{36}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReplaceNodeResponse) GetIndex() uint64 {
@@ -3118,7 +3202,7 @@ type CheckStopRequest struct {
 
 func (x *CheckStopRequest) Reset() {
 	*x = CheckStopRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[37]
+	mi := &file_roster_v1_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3214,7 @@ func (x *CheckStopRequest) String() string {
 func (*CheckStopRequest) ProtoMessage() {}
 
 func (x *CheckStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[37]
+	mi := &file_roster_v1_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3227,7 @@ func (x *CheckStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStopRequest.ProtoReflect.Descriptor instead.
 func (*CheckStopRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{37}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CheckStopRequest) GetNodes() []string {
@@ -3209,7 +3293,7 @@ type CheckStopResponse struct {
 
 func (x *CheckStopResponse) Reset() {
 	*x = CheckStopResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[38]
+	mi := &file_roster_v1_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3305,7 @@ func (x *CheckStopResponse) String() string {
 func (*CheckStopResponse) ProtoMessage() {}
 
 func (x *CheckStopResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[38]
+	mi := &file_roster_v1_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3318,7 @@ func (x *CheckStopResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckStopResponse.ProtoReflect.Descriptor instead.
 func (*CheckStopResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{38}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CheckStopResponse) GetOk() bool {
@@ -3292,7 +3376,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[39]
+	mi := &file_roster_v1_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3388,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[39]
+	mi := &file_roster_v1_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3401,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{39}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RemoveNodeRequest) GetRequestId() string {
@@ -3358,7 +3442,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[40]
+	mi := &file_roster_v1_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3454,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[40]
+	mi := &file_roster_v1_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3467,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{40}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoveNodeResponse) GetIndex() uint64 {
@@ -3472,7 +3556,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vSecondAgent\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12;\n" +
 	"\vrefuse_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"refuseTime\"\xca\r\n" +
+	"refuseTime\"\xfb\r\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\binstance\x18\x02 \x01(\tR\binstance\x12-\n" +
@@ -3527,10 +3611,18 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\vuser_groups\x18H \x01(\rR\n" +
 	"userGroups\x12#\n" +
 	"\rkept_services\x18U \x03(\tR\fkeptServices\x12+\n" +
-	"\x11missed_heartbeats\x18V \x01(\bR\x10missedHeartbeats\x1a9\n" +
+	"\x11missed_heartbeats\x18V \x01(\bR\x10missedHeartbeats\x12/\n" +
+	"\bunproven\x18W \x03(\v2\x13.roster.v1.UnprovenR\bunproven\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"d\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xaf\x01\n" +
+	"\bUnproven\x12\x18\n" +
+	"\aservice\x18\x01 \x01(\tR\aservice\x12;\n" +
+	"\vchange_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"changeTime\x12\x1f\n" +
+	"\vawaits_test\x18\x03 \x01(\bR\n" +
+	"awaitsTest\x12+\n" +
+	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\"d\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -3781,7 +3873,7 @@ func file_roster_v1_node_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_roster_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_roster_v1_node_proto_goTypes = []any{
 	(NodeState)(0),                 // 0: roster.v1.NodeState
 	(ChangeMode)(0),                // 1: roster.v1.ChangeMode
@@ -3794,135 +3886,139 @@ var file_roster_v1_node_proto_goTypes = []any{
 	(*NodeSettings)(nil),           // 8: roster.v1.NodeSettings
 	(*SecondAgent)(nil),            // 9: roster.v1.SecondAgent
 	(*Node)(nil),                   // 10: roster.v1.Node
-	(*ListNodesRequest)(nil),       // 11: roster.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),      // 12: roster.v1.ListNodesResponse
-	(*GetNodeRequest)(nil),         // 13: roster.v1.GetNodeRequest
-	(*GetNodeResponse)(nil),        // 14: roster.v1.GetNodeResponse
-	(*WatchNodesRequest)(nil),      // 15: roster.v1.WatchNodesRequest
-	(*WatchNodesResponse)(nil),     // 16: roster.v1.WatchNodesResponse
-	(*UpdateNodeRequest)(nil),      // 17: roster.v1.UpdateNodeRequest
-	(*UpdateNodeResponse)(nil),     // 18: roster.v1.UpdateNodeResponse
-	(*UpdateNodesRequest)(nil),     // 19: roster.v1.UpdateNodesRequest
-	(*UpdateNodesResponse)(nil),    // 20: roster.v1.UpdateNodesResponse
-	(*UpdateNodesResult)(nil),      // 21: roster.v1.UpdateNodesResult
-	(*CordonNodeRequest)(nil),      // 22: roster.v1.CordonNodeRequest
-	(*CordonNodeResponse)(nil),     // 23: roster.v1.CordonNodeResponse
-	(*UncordonNodeRequest)(nil),    // 24: roster.v1.UncordonNodeRequest
-	(*UncordonNodeResponse)(nil),   // 25: roster.v1.UncordonNodeResponse
-	(*DrainNodeRequest)(nil),       // 26: roster.v1.DrainNodeRequest
-	(*DrainNodeResponse)(nil),      // 27: roster.v1.DrainNodeResponse
-	(*UndrainNodeRequest)(nil),     // 28: roster.v1.UndrainNodeRequest
-	(*UndrainNodeResponse)(nil),    // 29: roster.v1.UndrainNodeResponse
-	(*ActivateNodeRequest)(nil),    // 30: roster.v1.ActivateNodeRequest
-	(*ActivateNodeResponse)(nil),   // 31: roster.v1.ActivateNodeResponse
-	(*DeactivateNodeRequest)(nil),  // 32: roster.v1.DeactivateNodeRequest
-	(*DeactivateNodeResponse)(nil), // 33: roster.v1.DeactivateNodeResponse
-	(*AdoptNodeRequest)(nil),       // 34: roster.v1.AdoptNodeRequest
-	(*AdoptNodeResponse)(nil),      // 35: roster.v1.AdoptNodeResponse
-	(*RetryNodeRequest)(nil),       // 36: roster.v1.RetryNodeRequest
-	(*RetryNodeResponse)(nil),      // 37: roster.v1.RetryNodeResponse
-	(*ReplaceNodeRequest)(nil),     // 38: roster.v1.ReplaceNodeRequest
-	(*ReplaceNodeResponse)(nil),    // 39: roster.v1.ReplaceNodeResponse
-	(*CheckStopRequest)(nil),       // 40: roster.v1.CheckStopRequest
-	(*CheckStopResponse)(nil),      // 41: roster.v1.CheckStopResponse
-	(*RemoveNodeRequest)(nil),      // 42: roster.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),     // 43: roster.v1.RemoveNodeResponse
-	nil,                            // 44: roster.v1.NodeClaims.LabelsEntry
-	nil,                            // 45: roster.v1.NodeSettings.LabelsEntry
-	nil,                            // 46: roster.v1.Node.LabelsEntry
-	nil,                            // 47: roster.v1.UpdateNodeRequest.SetLabelsEntry
-	nil,                            // 48: roster.v1.CheckStopResponse.ReadyEntry
-	(*Endpoint)(nil),               // 49: roster.v1.Endpoint
-	(*timestamppb.Timestamp)(nil),  // 50: google.protobuf.Timestamp
-	(*Reason)(nil),                 // 51: roster.v1.Reason
-	(*Assignment)(nil),             // 52: roster.v1.Assignment
-	(*ServiceReport)(nil),          // 53: roster.v1.ServiceReport
-	(*DaemonReport)(nil),           // 54: roster.v1.DaemonReport
-	(*QueueMove)(nil),              // 55: roster.v1.QueueMove
-	(*ServiceHealth)(nil),          // 56: roster.v1.ServiceHealth
-	(*durationpb.Duration)(nil),    // 57: google.protobuf.Duration
+	(*Unproven)(nil),               // 11: roster.v1.Unproven
+	(*ListNodesRequest)(nil),       // 12: roster.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),      // 13: roster.v1.ListNodesResponse
+	(*GetNodeRequest)(nil),         // 14: roster.v1.GetNodeRequest
+	(*GetNodeResponse)(nil),        // 15: roster.v1.GetNodeResponse
+	(*WatchNodesRequest)(nil),      // 16: roster.v1.WatchNodesRequest
+	(*WatchNodesResponse)(nil),     // 17: roster.v1.WatchNodesResponse
+	(*UpdateNodeRequest)(nil),      // 18: roster.v1.UpdateNodeRequest
+	(*UpdateNodeResponse)(nil),     // 19: roster.v1.UpdateNodeResponse
+	(*UpdateNodesRequest)(nil),     // 20: roster.v1.UpdateNodesRequest
+	(*UpdateNodesResponse)(nil),    // 21: roster.v1.UpdateNodesResponse
+	(*UpdateNodesResult)(nil),      // 22: roster.v1.UpdateNodesResult
+	(*CordonNodeRequest)(nil),      // 23: roster.v1.CordonNodeRequest
+	(*CordonNodeResponse)(nil),     // 24: roster.v1.CordonNodeResponse
+	(*UncordonNodeRequest)(nil),    // 25: roster.v1.UncordonNodeRequest
+	(*UncordonNodeResponse)(nil),   // 26: roster.v1.UncordonNodeResponse
+	(*DrainNodeRequest)(nil),       // 27: roster.v1.DrainNodeRequest
+	(*DrainNodeResponse)(nil),      // 28: roster.v1.DrainNodeResponse
+	(*UndrainNodeRequest)(nil),     // 29: roster.v1.UndrainNodeRequest
+	(*UndrainNodeResponse)(nil),    // 30: roster.v1.UndrainNodeResponse
+	(*ActivateNodeRequest)(nil),    // 31: roster.v1.ActivateNodeRequest
+	(*ActivateNodeResponse)(nil),   // 32: roster.v1.ActivateNodeResponse
+	(*DeactivateNodeRequest)(nil),  // 33: roster.v1.DeactivateNodeRequest
+	(*DeactivateNodeResponse)(nil), // 34: roster.v1.DeactivateNodeResponse
+	(*AdoptNodeRequest)(nil),       // 35: roster.v1.AdoptNodeRequest
+	(*AdoptNodeResponse)(nil),      // 36: roster.v1.AdoptNodeResponse
+	(*RetryNodeRequest)(nil),       // 37: roster.v1.RetryNodeRequest
+	(*RetryNodeResponse)(nil),      // 38: roster.v1.RetryNodeResponse
+	(*ReplaceNodeRequest)(nil),     // 39: roster.v1.ReplaceNodeRequest
+	(*ReplaceNodeResponse)(nil),    // 40: roster.v1.ReplaceNodeResponse
+	(*CheckStopRequest)(nil),       // 41: roster.v1.CheckStopRequest
+	(*CheckStopResponse)(nil),      // 42: roster.v1.CheckStopResponse
+	(*RemoveNodeRequest)(nil),      // 43: roster.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),     // 44: roster.v1.RemoveNodeResponse
+	nil,                            // 45: roster.v1.NodeClaims.LabelsEntry
+	nil,                            // 46: roster.v1.NodeSettings.LabelsEntry
+	nil,                            // 47: roster.v1.Node.LabelsEntry
+	nil,                            // 48: roster.v1.UpdateNodeRequest.SetLabelsEntry
+	nil,                            // 49: roster.v1.CheckStopResponse.ReadyEntry
+	(*Endpoint)(nil),               // 50: roster.v1.Endpoint
+	(*timestamppb.Timestamp)(nil),  // 51: google.protobuf.Timestamp
+	(*Reason)(nil),                 // 52: roster.v1.Reason
+	(*Assignment)(nil),             // 53: roster.v1.Assignment
+	(*ServiceReport)(nil),          // 54: roster.v1.ServiceReport
+	(*DaemonReport)(nil),           // 55: roster.v1.DaemonReport
+	(*QueueMove)(nil),              // 56: roster.v1.QueueMove
+	(*ServiceHealth)(nil),          // 57: roster.v1.ServiceHealth
+	(*durationpb.Duration)(nil),    // 58: google.protobuf.Duration
 }
 var file_roster_v1_node_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.ServiceClaim.change_mode:type_name -> roster.v1.ChangeMode
-	49, // 1: roster.v1.ServiceClaim.endpoints:type_name -> roster.v1.Endpoint
-	44, // 2: roster.v1.NodeClaims.labels:type_name -> roster.v1.NodeClaims.LabelsEntry
+	50, // 1: roster.v1.ServiceClaim.endpoints:type_name -> roster.v1.Endpoint
+	45, // 2: roster.v1.NodeClaims.labels:type_name -> roster.v1.NodeClaims.LabelsEntry
 	3,  // 3: roster.v1.NodeClaims.services:type_name -> roster.v1.ServiceClaim
 	2,  // 4: roster.v1.NodeClaims.mode:type_name -> roster.v1.AgentMode
-	50, // 5: roster.v1.NodeDrain.create_time:type_name -> google.protobuf.Timestamp
-	50, // 6: roster.v1.NodeDrain.deadline_time:type_name -> google.protobuf.Timestamp
-	51, // 7: roster.v1.NodeDrain.reason:type_name -> roster.v1.Reason
-	50, // 8: roster.v1.Backoff.last_failure_time:type_name -> google.protobuf.Timestamp
-	51, // 9: roster.v1.Backoff.reason:type_name -> roster.v1.Reason
-	45, // 10: roster.v1.NodeSettings.labels:type_name -> roster.v1.NodeSettings.LabelsEntry
-	51, // 11: roster.v1.NodeSettings.cordon_reason:type_name -> roster.v1.Reason
+	51, // 5: roster.v1.NodeDrain.create_time:type_name -> google.protobuf.Timestamp
+	51, // 6: roster.v1.NodeDrain.deadline_time:type_name -> google.protobuf.Timestamp
+	52, // 7: roster.v1.NodeDrain.reason:type_name -> roster.v1.Reason
+	51, // 8: roster.v1.Backoff.last_failure_time:type_name -> google.protobuf.Timestamp
+	52, // 9: roster.v1.Backoff.reason:type_name -> roster.v1.Reason
+	46, // 10: roster.v1.NodeSettings.labels:type_name -> roster.v1.NodeSettings.LabelsEntry
+	52, // 11: roster.v1.NodeSettings.cordon_reason:type_name -> roster.v1.Reason
 	5,  // 12: roster.v1.NodeSettings.drain:type_name -> roster.v1.NodeDrain
-	50, // 13: roster.v1.SecondAgent.refuse_time:type_name -> google.protobuf.Timestamp
+	51, // 13: roster.v1.SecondAgent.refuse_time:type_name -> google.protobuf.Timestamp
 	4,  // 14: roster.v1.Node.claims:type_name -> roster.v1.NodeClaims
 	8,  // 15: roster.v1.Node.settings:type_name -> roster.v1.NodeSettings
-	46, // 16: roster.v1.Node.labels:type_name -> roster.v1.Node.LabelsEntry
+	47, // 16: roster.v1.Node.labels:type_name -> roster.v1.Node.LabelsEntry
 	0,  // 17: roster.v1.Node.state:type_name -> roster.v1.NodeState
-	50, // 18: roster.v1.Node.state_change_time:type_name -> google.protobuf.Timestamp
-	52, // 19: roster.v1.Node.assignments:type_name -> roster.v1.Assignment
-	53, // 20: roster.v1.Node.reports:type_name -> roster.v1.ServiceReport
-	50, // 21: roster.v1.Node.register_time:type_name -> google.protobuf.Timestamp
+	51, // 18: roster.v1.Node.state_change_time:type_name -> google.protobuf.Timestamp
+	53, // 19: roster.v1.Node.assignments:type_name -> roster.v1.Assignment
+	54, // 20: roster.v1.Node.reports:type_name -> roster.v1.ServiceReport
+	51, // 21: roster.v1.Node.register_time:type_name -> google.protobuf.Timestamp
 	2,  // 22: roster.v1.Node.mode:type_name -> roster.v1.AgentMode
-	50, // 23: roster.v1.Node.return_time:type_name -> google.protobuf.Timestamp
+	51, // 23: roster.v1.Node.return_time:type_name -> google.protobuf.Timestamp
 	6,  // 24: roster.v1.Node.backoffs:type_name -> roster.v1.Backoff
 	7,  // 25: roster.v1.Node.ahead:type_name -> roster.v1.SetVersion
 	7,  // 26: roster.v1.Node.supersedes:type_name -> roster.v1.SetVersion
 	9,  // 27: roster.v1.Node.second_agent:type_name -> roster.v1.SecondAgent
-	54, // 28: roster.v1.Node.daemons:type_name -> roster.v1.DaemonReport
-	55, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
-	10, // 30: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
-	10, // 31: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
-	56, // 32: roster.v1.GetNodeResponse.health:type_name -> roster.v1.ServiceHealth
-	10, // 33: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
-	47, // 34: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
-	17, // 35: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
-	21, // 36: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
-	57, // 37: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
-	51, // 38: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
-	51, // 39: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
-	51, // 40: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	48, // 41: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	51, // 42: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
-	11, // 43: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	13, // 44: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	15, // 45: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	17, // 46: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	19, // 47: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	22, // 48: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	24, // 49: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	42, // 50: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	26, // 51: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	28, // 52: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	30, // 53: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	32, // 54: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	34, // 55: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	36, // 56: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	38, // 57: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	40, // 58: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	12, // 59: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	14, // 60: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	16, // 61: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	18, // 62: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	20, // 63: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	23, // 64: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	25, // 65: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	43, // 66: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	27, // 67: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	29, // 68: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	31, // 69: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	33, // 70: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	35, // 71: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	37, // 72: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	39, // 73: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	41, // 74: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	59, // [59:75] is the sub-list for method output_type
-	43, // [43:59] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	55, // 28: roster.v1.Node.daemons:type_name -> roster.v1.DaemonReport
+	56, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
+	11, // 30: roster.v1.Node.unproven:type_name -> roster.v1.Unproven
+	51, // 31: roster.v1.Unproven.change_time:type_name -> google.protobuf.Timestamp
+	52, // 32: roster.v1.Unproven.failure:type_name -> roster.v1.Reason
+	10, // 33: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
+	10, // 34: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
+	57, // 35: roster.v1.GetNodeResponse.health:type_name -> roster.v1.ServiceHealth
+	10, // 36: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
+	48, // 37: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
+	18, // 38: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
+	22, // 39: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
+	58, // 40: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
+	52, // 41: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
+	52, // 42: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
+	52, // 43: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	49, // 44: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	52, // 45: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	12, // 46: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	14, // 47: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	16, // 48: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	18, // 49: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	20, // 50: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	23, // 51: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	25, // 52: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	43, // 53: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	27, // 54: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	29, // 55: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	31, // 56: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	33, // 57: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	35, // 58: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	37, // 59: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	39, // 60: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	41, // 61: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	13, // 62: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	15, // 63: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	17, // 64: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	19, // 65: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	21, // 66: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	24, // 67: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	26, // 68: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	44, // 69: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	28, // 70: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	30, // 71: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	32, // 72: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	34, // 73: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	36, // 74: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	38, // 75: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	40, // 76: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	42, // 77: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	62, // [62:78] is the sub-list for method output_type
+	46, // [46:62] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }
@@ -3938,24 +4034,24 @@ func file_roster_v1_node_proto_init() {
 	file_roster_v1_reason_proto_init()
 	file_roster_v1_node_proto_msgTypes[2].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[5].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[14].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[19].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[21].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[23].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[25].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[27].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[29].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[31].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[33].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[35].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[39].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[15].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[20].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[22].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[24].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[26].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[28].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[30].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[32].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[34].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[36].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_node_proto_rawDesc), len(file_roster_v1_node_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

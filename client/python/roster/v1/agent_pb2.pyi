@@ -454,6 +454,7 @@ class HeartbeatAck(google.protobuf.message.Message):
     COVERING_FIELD_NUMBER: builtins.int
     NEEDED_FIELD_NUMBER: builtins.int
     WATCH_FIELD_NUMBER: builtins.int
+    AWAITS_TEST_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     has_leader: builtins.bool
     """False while the member knows of no leader."""
@@ -601,6 +602,12 @@ class HeartbeatAck(google.protobuf.message.Message):
         acknowledgement of this session.
         """
         pass
+    @property
+    def awaits_test(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The node's services to which balancers must send no clients until a verifier
+        has tested them. Their ports stay open. This lasts like `refused`.
+        """
+        pass
     def __init__(self,
         *,
         sequence: builtins.int = ...,
@@ -633,9 +640,10 @@ class HeartbeatAck(google.protobuf.message.Message):
         covering: typing.Optional[typing.Mapping[typing.Text, builtins.int]] = ...,
         needed: typing.Optional[typing.Iterable[typing.Text]] = ...,
         watch: typing.Optional[global___PortWatch] = ...,
+        awaits_test: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","awaits_test",b"awaits_test","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights"]) -> None: ...
 global___HeartbeatAck = HeartbeatAck
 
 class PortWatch(google.protobuf.message.Message):

@@ -4,6 +4,7 @@ isort:skip_file
 """
 import builtins
 import google.protobuf.descriptor
+import google.protobuf.duration_pb2
 import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
@@ -16,6 +17,70 @@ import typing
 import typing_extensions
 
 DESCRIPTOR: google.protobuf.descriptor.FileDescriptor
+
+class _PortState:
+    ValueType = typing.NewType('ValueType', builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+class _PortStateEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_PortState.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    PORT_STATE_UNSPECIFIED: _PortState.ValueType  # 0
+    """That is not known."""
+
+    PORT_STATE_OPEN: _PortState.ValueType  # 1
+    PORT_STATE_CLOSED: _PortState.ValueType  # 2
+    """No program listens there."""
+
+    PORT_STATE_STALLED: _PortState.ValueType  # 3
+    """Clients have connected, and the balancer does not accept them."""
+
+    PORT_STATE_UNREACHED: _PortState.ValueType  # 4
+    """The leader gets no connection to any port of the balancer."""
+
+class PortState(_PortState, metaclass=_PortStateEnumTypeWrapper):
+    """PortState says whether a port of a balancer takes clients."""
+    pass
+
+PORT_STATE_UNSPECIFIED: PortState.ValueType  # 0
+"""That is not known."""
+
+PORT_STATE_OPEN: PortState.ValueType  # 1
+PORT_STATE_CLOSED: PortState.ValueType  # 2
+"""No program listens there."""
+
+PORT_STATE_STALLED: PortState.ValueType  # 3
+"""Clients have connected, and the balancer does not accept them."""
+
+PORT_STATE_UNREACHED: PortState.ValueType  # 4
+"""The leader gets no connection to any port of the balancer."""
+
+global___PortState = PortState
+
+
+class _BalancerState:
+    ValueType = typing.NewType('ValueType', builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+class _BalancerStateEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_BalancerState.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    BALANCER_STATE_UNSPECIFIED: _BalancerState.ValueType  # 0
+    """Its renderer has not seen any of its ports open."""
+
+    BALANCER_STATE_WORKS: _BalancerState.ValueType  # 1
+    BALANCER_STATE_FAILS: _BalancerState.ValueType  # 2
+    """At least one of its ports takes no clients."""
+
+class BalancerState(_BalancerState, metaclass=_BalancerStateEnumTypeWrapper):
+    """BalancerState says whether a balancer takes clients."""
+    pass
+
+BALANCER_STATE_UNSPECIFIED: BalancerState.ValueType  # 0
+"""Its renderer has not seen any of its ports open."""
+
+BALANCER_STATE_WORKS: BalancerState.ValueType  # 1
+BALANCER_STATE_FAILS: BalancerState.ValueType  # 2
+"""At least one of its ports takes no clients."""
+
+global___BalancerState = BalancerState
+
 
 class _RiskKind:
     ValueType = typing.NewType('ValueType', builtins.int)
@@ -184,6 +249,7 @@ class BackendServer(google.protobuf.message.Message):
     ASSIGNED_FIELD_NUMBER: builtins.int
     VERDICT_FIELD_NUMBER: builtins.int
     GETS_CLIENTS_FIELD_NUMBER: builtins.int
+    AWAITS_TEST_FIELD_NUMBER: builtins.int
     WEIGHT_FIELD_NUMBER: builtins.int
     LASTING_WEIGHT_FIELD_NUMBER: builtins.int
     SOFTWARE_FIELD_NUMBER: builtins.int
@@ -205,6 +271,9 @@ class BackendServer(google.protobuf.message.Message):
 
     verdict: roster.v1.endpoint_pb2.Verdict.ValueType
     gets_clients: builtins.bool
+    awaits_test: builtins.bool
+    """It gets no clients only because a verifier must test it first."""
+
     weight: builtins.int
     """Its share of new clients, from 1 to 100."""
 
@@ -240,6 +309,7 @@ class BackendServer(google.protobuf.message.Message):
         assigned: builtins.bool = ...,
         verdict: roster.v1.endpoint_pb2.Verdict.ValueType = ...,
         gets_clients: builtins.bool = ...,
+        awaits_test: builtins.bool = ...,
         weight: builtins.int = ...,
         lasting_weight: builtins.int = ...,
         software: typing.Text = ...,
@@ -248,7 +318,7 @@ class BackendServer(google.protobuf.message.Message):
         certificates: typing.Optional[typing.Iterable[roster.v1.mail_certificate_pb2.MailCertificate]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["trust",b"trust"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","balancer_address",b"balancer_address","certificates",b"certificates","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","lasting_weight",b"lasting_weight","node",b"node","region",b"region","software",b"software","trust",b"trust","verdict",b"verdict","weight",b"weight"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["agent_capability",b"agent_capability","assigned",b"assigned","awaits_test",b"awaits_test","balancer_address",b"balancer_address","certificates",b"certificates","daemon",b"daemon","endpoints",b"endpoints","gets_clients",b"gets_clients","lasting_weight",b"lasting_weight","node",b"node","region",b"region","software",b"software","trust",b"trust","verdict",b"verdict","weight",b"weight"]) -> None: ...
 global___BackendServer = BackendServer
 
 class GetBackendsRequest(google.protobuf.message.Message):
@@ -268,16 +338,22 @@ class GetBackendsResponse(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     TRAFFIC_FIELD_NUMBER: builtins.int
     INDEX_FIELD_NUMBER: builtins.int
+    BALANCERS_FIELD_NUMBER: builtins.int
     @property
     def traffic(self) -> global___Traffic: ...
     index: builtins.int
+    @property
+    def balancers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Balancer]:
+        """As in Status."""
+        pass
     def __init__(self,
         *,
         traffic: typing.Optional[global___Traffic] = ...,
         index: builtins.int = ...,
+        balancers: typing.Optional[typing.Iterable[global___Balancer]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["traffic",b"traffic"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["index",b"index","traffic",b"traffic"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["balancers",b"balancers","index",b"index","traffic",b"traffic"]) -> None: ...
 global___GetBackendsResponse = GetBackendsResponse
 
 class WatchBackendsRequest(google.protobuf.message.Message):
@@ -326,6 +402,9 @@ class Renderer(google.protobuf.message.Message):
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
     RISKS_FIELD_NUMBER: builtins.int
     ADDRESSES_FIELD_NUMBER: builtins.int
+    PORTS_FIELD_NUMBER: builtins.int
+    DISABLED_FIELD_NUMBER: builtins.int
+    TESTED_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Why the balancer does not run the current file. Empty if it does."""
@@ -346,6 +425,17 @@ class Renderer(google.protobuf.message.Message):
         the file does not say which ports the balancer uses.
         """
         pass
+    @property
+    def ports(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerPort]:
+        """The ports that clients dial. Empty if the file is not that of a balancer."""
+        pass
+    @property
+    def disabled(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UnusableServers]:
+        """The ready servers that an operator has disabled in the balancer."""
+        pass
+    tested: global___PortState.ValueType
+    """Set while the renderer is silent: the leader's own test of the ports."""
+
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -356,10 +446,71 @@ class Renderer(google.protobuf.message.Message):
         plain_to_nodes: builtins.bool = ...,
         risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
         addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        ports: typing.Optional[typing.Iterable[global___BalancerPort]] = ...,
+        disabled: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
+        tested: global___PortState.ValueType = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["report_time",b"report_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","addresses",b"addresses","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","report_time",b"report_time","risks",b"risks","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","report_time",b"report_time","risks",b"risks","tested",b"tested","unusable",b"unusable"]) -> None: ...
 global___Renderer = Renderer
+
+class BalancerPort(google.protobuf.message.Message):
+    """BalancerPort is a port at which a balancer offers one backend."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    BACKEND_FIELD_NUMBER: builtins.int
+    SERVICE_FIELD_NUMBER: builtins.int
+    HOST_FIELD_NUMBER: builtins.int
+    PORT_FIELD_NUMBER: builtins.int
+    IMPLICIT_TLS_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    backend: typing.Text
+    """As in Backend.name."""
+
+    service: typing.Text
+    host: typing.Text
+    """An IP address at which other hosts reach the port. Empty if it is not known."""
+
+    port: builtins.int
+    implicit_tls: builtins.bool
+    """Clients begin with a TLS handshake."""
+
+    state: global___PortState.ValueType
+    """Members ignore `closed` for a port that has never been open, since the
+    balancer may run in another network namespace than its renderer.
+    """
+
+    def __init__(self,
+        *,
+        backend: typing.Text = ...,
+        service: typing.Text = ...,
+        host: typing.Text = ...,
+        port: builtins.int = ...,
+        implicit_tls: builtins.bool = ...,
+        state: global___PortState.ValueType = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["backend",b"backend","host",b"host","implicit_tls",b"implicit_tls","port",b"port","service",b"service","state",b"state"]) -> None: ...
+global___BalancerPort = BalancerPort
+
+class Balancer(google.protobuf.message.Message):
+    """Balancer is what Roster knows about a balancer now."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    NAME_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    PORTS_FIELD_NUMBER: builtins.int
+    name: typing.Text
+    """That of its renderer."""
+
+    state: global___BalancerState.ValueType
+    @property
+    def ports(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerPort]: ...
+    def __init__(self,
+        *,
+        name: typing.Text = ...,
+        state: global___BalancerState.ValueType = ...,
+        ports: typing.Optional[typing.Iterable[global___BalancerPort]] = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["name",b"name","ports",b"ports","state",b"state"]) -> None: ...
+global___Balancer = Balancer
 
 class BalancerRisk(google.protobuf.message.Message):
     """BalancerRisk is one unsafe part of a balancer's config."""
@@ -434,7 +585,9 @@ class UnusableServers(google.protobuf.message.Message):
 global___UnusableServers = UnusableServers
 
 class ReportRendererRequest(google.protobuf.message.Message):
-    """The result of a renderer's last attempt. Send one each minute."""
+    """The result of a renderer's last attempt. Send one each minute, or as often as
+    the answer says.
+    """
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     NAME_FIELD_NUMBER: builtins.int
     FAILURE_FIELD_NUMBER: builtins.int
@@ -442,6 +595,8 @@ class ReportRendererRequest(google.protobuf.message.Message):
     PLAIN_TO_NODES_FIELD_NUMBER: builtins.int
     RISKS_FIELD_NUMBER: builtins.int
     ADDRESSES_FIELD_NUMBER: builtins.int
+    PORTS_FIELD_NUMBER: builtins.int
+    DISABLED_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Empty, or one line of at most 512 bytes."""
@@ -461,6 +616,14 @@ class ReportRendererRequest(google.protobuf.message.Message):
     def addresses(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
         """As in Renderer, and at most 64. Members ignore them before schema 6."""
         pass
+    @property
+    def ports(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___BalancerPort]:
+        """At most 256. Members ignore them before schema 6."""
+        pass
+    @property
+    def disabled(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UnusableServers]:
+        """With the limits of `unusable`. Members ignore them before schema 6."""
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -469,20 +632,31 @@ class ReportRendererRequest(google.protobuf.message.Message):
         plain_to_nodes: builtins.bool = ...,
         risks: typing.Optional[typing.Iterable[global___BalancerRisk]] = ...,
         addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        ports: typing.Optional[typing.Iterable[global___BalancerPort]] = ...,
+        disabled: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","risks",b"risks","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","risks",b"risks","unusable",b"unusable"]) -> None: ...
 global___ReportRendererRequest = ReportRendererRequest
 
 class ReportRendererResponse(google.protobuf.message.Message):
     """The index of the report."""
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     INDEX_FIELD_NUMBER: builtins.int
+    INTERVAL_FIELD_NUMBER: builtins.int
     index: builtins.int
+    @property
+    def interval(self) -> google.protobuf.duration_pb2.Duration:
+        """Set if the members ask for the next report after this time. If three are
+        missing, the leader tests the balancer's ports.
+        """
+        pass
     def __init__(self,
         *,
         index: builtins.int = ...,
+        interval: typing.Optional[google.protobuf.duration_pb2.Duration] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["index",b"index"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["interval",b"interval"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["index",b"index","interval",b"interval"]) -> None: ...
 global___ReportRendererResponse = ReportRendererResponse
 
 class ForgetRendererRequest(google.protobuf.message.Message):

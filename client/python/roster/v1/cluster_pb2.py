@@ -14,6 +14,7 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 from roster.v1 import authority_pb2 as roster_dot_v1_dot_authority__pb2
+from roster.v1 import backend_pb2 as roster_dot_v1_dot_backend__pb2
 from roster.v1 import event_pb2 as roster_dot_v1_dot_event__pb2
 from roster.v1 import guard_pb2 as roster_dot_v1_dot_guard__pb2
 from roster.v1 import health_pb2 as roster_dot_v1_dot_health__pb2
@@ -27,7 +28,7 @@ from roster.v1 import scale_pb2 as roster_dot_v1_dot_scale__pb2
 from roster.v1 import verify_pb2 as roster_dot_v1_dot_verify__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xce\x01\n\x07\x43luster\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12)\n\x07profile\x18\x04 \x01(\x0e\x32\x18.roster.v1.TimingProfile\x12/\n\x0b\x63reate_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rround_trip_ms\x18\x06 \x01(\r\x12\x0e\n\x06schema\x18\x07 \x01(\r\x12\x17\n\x0fno_certificates\x18\x08 \x01(\x08\"\xc6\x02\n\x06Member\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x14\n\x0craft_address\x18\x03 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x04 \x01(\t\x12\x12\n\nmax_schema\x18\x05 \x01(\r\x12\x0f\n\x07version\x18\x06 \x01(\t\x12\x0e\n\x06leader\x18\x07 \x01(\x08\x12\r\n\x05voter\x18\x08 \x01(\x08\x12\r\n\x05index\x18\t \x01(\x04\x12%\n\x05state\x18\n \x01(\x0e\x32\x16.roster.v1.MemberState\x12\x32\n\x0fsilent_duration\x18\x0b \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x10\n\x08\x64iverged\x18\x0c \x01(\x08\x12,\n\x0cunreached_by\x18\r \x03(\x0b\x32\x16.roster.v1.UnreachedBy\x12\r\n\x05trust\x18( \x01(\r\"J\n\x0bUnreachedBy\x12\x0e\n\x06member\x18\x01 \x01(\t\x12+\n\x08\x64uration\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"?\n\x0eStatusTopology\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\r\n\x05model\x18\x03 \x01(\t\"\xc2\x01\n\x08Survival\x12\x10\n\x08\x61ny_node\x18\x01 \x01(\x08\x12\x10\n\x08\x61ny_zone\x18\x02 \x01(\x08\x12\x12\n\nany_region\x18\x03 \x01(\x08\x12\x0f\n\x07members\x18\x04 \x01(\r\x12 \n\x05\x66\x61tal\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12!\n\x06unkept\x18\x06 \x03(\x0b\x32\x11.roster.v1.Reason\x12(\n\x04time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xeb\x01\n\rServiceStatus\x12\r\n\x05ready\x18\x01 \x01(\r\x12\r\n\x05\x66loor\x18\x02 \x01(\r\x12\r\n\x05nodes\x18\x03 \x03(\t\x12\x16\n\x0e\x66loor_in_force\x18\x04 \x01(\r\x12\x0e\n\x06wanted\x18\x05 \x01(\r\x12\x11\n\tstand_ins\x18\x06 \x03(\t\x12\x15\n\x08sessions\x18\x07 \x01(\rH\x00\x88\x01\x01\x12\x1c\n\x0fqueued_messages\x18\x08 \x01(\rH\x01\x88\x01\x01\x12\x12\n\x05slots\x18\t \x01(\rH\x02\x88\x01\x01\x42\x0b\n\t_sessionsB\x12\n\x10_queued_messagesB\x08\n\x06_slots\"\xc7\x03\n\nNodeStatus\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06region\x18\x02 \x01(\t\x12\x0c\n\x04zone\x18\x03 \x01(\t\x12#\n\x05state\x18\x04 \x01(\x0e\x32\x14.roster.v1.NodeState\x12\x10\n\x08\x63ordoned\x18\x05 \x01(\x08\x12\x10\n\x08services\x18\x06 \x03(\t\x12\x10\n\x08\x64raining\x18\x07 \x03(\t\x12\r\n\x05pools\x18\x08 \x03(\t\x12\x11\n\tstand_ins\x18\t \x03(\t\x12\"\n\x04mode\x18\n \x01(\x0e\x32\x14.roster.v1.AgentMode\x12\x0f\n\x07\x64rained\x18\x0b \x01(\x08\x12\x0e\n\x06\x66rozen\x18\x0c \x01(\x08\x12\x15\n\rbeing_drained\x18\r \x01(\x08\x12\x15\n\ragent_version\x18\x0e \x01(\t\x12\x18\n\x10\x61gent_capability\x18\x0f \x01(\r\x12\x17\n\x0fqueued_messages\x18\x10 \x01(\r\x12\x15\n\rqueue_unknown\x18\x11 \x01(\x08\x12\x13\n\x0buser_groups\x18\x12 \x01(\r\x12\x16\n\x0eplanned_outage\x18< \x01(\x08\x12(\n\x06health\x18= \x03(\x0b\x32\x18.roster.v1.ServiceHealth\"U\n\x0e\x45ndpointCounts\x12\r\n\x05ready\x18\x01 \x01(\r\x12\x11\n\tnot_ready\x18\x02 \x01(\r\x12\x10\n\x08\x64raining\x18\x03 \x01(\r\x12\x0f\n\x07unknown\x18\x04 \x01(\r\"\x9e\x02\n\x0cStatusMember\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0e\n\x06leader\x18\x03 \x01(\x08\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\r\n\x05voter\x18\x05 \x01(\x08\x12%\n\x05state\x18\x06 \x01(\x0e\x32\x16.roster.v1.MemberState\x12\x32\n\x0fsilent_duration\x18\x07 \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\x0cunreached_by\x18\x08 \x03(\x0b\x32\x16.roster.v1.UnreachedBy\x12\x0f\n\x07version\x18\t \x01(\t\x12\x12\n\nmax_schema\x18\n \x01(\r\x12\x16\n\x0eplanned_outage\x18< \x01(\x08\"\xc0\n\n\x06Status\x12%\n\x05state\x18\x01 \x01(\x0e\x32\x16.roster.v1.StatusState\x12+\n\x08topology\x18\x02 \x01(\x0b\x32\x19.roster.v1.StatusTopology\x12\x0f\n\x07settled\x18\x03 \x01(\x08\x12\x31\n\x08services\x18\x04 \x03(\x0b\x32\x1f.roster.v1.Status.ServicesEntry\x12$\n\x05nodes\x18\x05 \x03(\x0b\x32\x15.roster.v1.NodeStatus\x12,\n\tendpoints\x18\x06 \x01(\x0b\x32\x19.roster.v1.EndpointCounts\x12(\n\x07members\x18\x07 \x03(\x0b\x32\x17.roster.v1.StatusMember\x12$\n\tsentences\x18\x08 \x03(\x0b\x32\x11.roster.v1.Reason\x12&\n\tshortages\x18\t \x03(\x0b\x32\x13.roster.v1.Shortage\x12\x0f\n\x07\x63luster\x18\n \x01(\t\x12\x12\n\ncluster_id\x18\x0b \x01(\t\x12\r\n\x05\x65poch\x18\x0c \x01(\x04\x12\r\n\x05index\x18\r \x01(\x04\x12\x0c\n\x04term\x18\x0e \x01(\x04\x12)\n\x07profile\x18\x0f \x01(\x0e\x32\x18.roster.v1.TimingProfile\x12\x13\n\x0b\x61nswered_by\x18\x10 \x01(\t\x12\r\n\x05stale\x18\x11 \x01(\x08\x12&\n\x03\x61ge\x18[ \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0cpassed_on_to\x18\\ \x01(\t\x12(\n\x04time\x18\x12 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12&\n\tsafe_mode\x18\x13 \x01(\x0b\x32\x13.roster.v1.SafeMode\x12\"\n\x07\x66reezes\x18\x14 \x03(\x0b\x32\x11.roster.v1.Freeze\x12&\n\x05plans\x18\x15 \x03(\x0b\x32\x17.roster.v1.ProposedPlan\x12#\n\x07rollout\x18\x16 \x01(\x0b\x32\x12.roster.v1.Rollout\x12%\n\x08survival\x18\x17 \x01(\x0b\x32\x13.roster.v1.Survival\x12\x0e\n\x06schema\x18\x18 \x01(\r\x12)\n\x0cscaled_pools\x18\x19 \x03(\x0b\x32\x13.roster.v1.PoolSize\x12\x17\n\ndns_serial\x18\x1e \x01(\rH\x00\x88\x01\x01\x12=\n\x15\x65xpiring_certificates\x18( \x03(\x0b\x32\x1e.roster.v1.ExpiringCertificate\x12+\n\x0bmaintenance\x18< \x01(\x0b\x32\x16.roster.v1.Maintenance\x12\x14\n\x0cplanned_work\x18= \x01(\x08\x12!\n\x19mail_certificate_warnings\x18P \x01(\r\x12\x1b\n\x13offline_user_groups\x18Q \x01(\r\x12$\n\x08\x66indings\x18R \x03(\x0b\x32\x12.roster.v1.Finding\x12 \n\x06spares\x18S \x03(\x0b\x32\x10.roster.v1.Spare\x12,\n\tverifiers\x18T \x03(\x0b\x32\x19.roster.v1.VerifierStatus\x12$\n\x08problems\x18Z \x03(\x0b\x32\x12.roster.v1.Problem\x1aI\n\rServicesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\'\n\x05value\x18\x02 \x01(\x0b\x32\x18.roster.v1.ServiceStatus:\x02\x38\x01\x42\r\n\x0b_dns_serial\"\xf0\x01\n\x07\x46inding\x12\"\n\x07\x65\x66\x66\x65\x63ts\x18\x01 \x03(\x0b\x32\x11.roster.v1.Reason\x12 \n\x05\x63\x61use\x18\x02 \x01(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07\x61\x63tions\x18\x03 \x03(\x0b\x32\x11.roster.v1.Reason\x12\x1e\n\x03\x66ix\x18\x04 \x01(\x0b\x32\x11.roster.v1.Reason\x12%\n\x08severity\x18\x05 \x01(\x0e\x32\x13.roster.v1.Severity\x12#\n\x07subject\x18\x06 \x01(\x0b\x32\x12.roster.v1.Subject\x12\x0f\n\x07planned\x18\x07 \x01(\x08\"!\n\x10GetStatusRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"M\n\x11GetStatusResponse\x12!\n\x06status\x18\x01 \x01(\x0b\x32\x11.roster.v1.Status\x12\x15\n\rallowed_calls\x18\x02 \x03(\t\"\x7f\n\x14GetPastStatusRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12(\n\x04time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12.\n\nstart_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xb0\x02\n\x15GetPastStatusResponse\x12!\n\x06status\x18\x01 \x01(\x0b\x32\x11.roster.v1.Status\x12/\n\x0boldest_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x38\n\x14previous_change_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x10next_change_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x30\n\x0c\x63hange_times\x18\x05 \x03(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x07\x63hanges\x18\x06 \x03(\x0b\x32\x10.roster.v1.Event\"J\n\x12ListMembersRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"a\n\x13ListMembersResponse\x12\"\n\x07members\x18\x01 \x03(\x0b\x32\x11.roster.v1.Member\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"J\n\x11JoinMemberRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12!\n\x06member\x18\x02 \x01(\x0b\x32\x11.roster.v1.Member\"]\n\x12JoinMemberResponse\x12#\n\x07\x63luster\x18\x01 \x01(\x0b\x32\x12.roster.v1.Cluster\x12\"\n\x07members\x18\x02 \x03(\x0b\x32\x11.roster.v1.Member\"5\n\x13RemoveMemberRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\"%\n\x14RemoveMemberResponse\x12\r\n\x05index\x18\x01 \x01(\x04\"\'\n\x19TransferLeadershipRequest\x12\n\n\x02id\x18\x01 \x01(\t\",\n\x1aTransferLeadershipResponse\x12\x0e\n\x06leader\x18\x01 \x01(\t\"\x17\n\x15SnapshotMemberRequest\";\n\x16SnapshotMemberResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x12\n\nsize_bytes\x18\x02 \x01(\x04\"$\n\x13SaveSnapshotRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"3\n\x14SaveSnapshotResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12\r\n\x05index\x18\x02 \x01(\x04*{\n\rTimingProfile\x12\x1e\n\x1aTIMING_PROFILE_UNSPECIFIED\x10\x00\x12\x16\n\x12TIMING_PROFILE_LAN\x10\x01\x12\x16\n\x12TIMING_PROFILE_WAN\x10\x02\x12\x1a\n\x16TIMING_PROFILE_RELAXED\x10\x03*\x8d\x01\n\x0bMemberState\x12\x1c\n\x18MEMBER_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fMEMBER_STATE_UP\x10\x01\x12\x17\n\x13MEMBER_STATE_SILENT\x10\x02\x12\x19\n\x15MEMBER_STATE_DIVERGED\x10\x03\x12\x17\n\x13MEMBER_STATE_BEHIND\x10\x04*\xcb\x01\n\x0bStatusState\x12\x1c\n\x18STATUS_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fSTATUS_STATE_OK\x10\x01\x12\x19\n\x15STATUS_STATE_DEGRADED\x10\x02\x12\x1a\n\x16STATUS_STATE_SAFE_MODE\x10\x03\x12\x17\n\x13STATUS_STATE_FROZEN\x10\x04\x12\x1d\n\x19STATUS_STATE_FLOOR_BROKEN\x10\x05\x12\x1a\n\x16STATUS_STATE_NO_QUORUM\x10\x06\x32\xb7\x05\n\x0e\x43lusterService\x12K\n\tGetStatus\x12\x1b.roster.v1.GetStatusRequest\x1a\x1c.roster.v1.GetStatusResponse\"\x03\x90\x02\x01\x12W\n\rGetPastStatus\x12\x1f.roster.v1.GetPastStatusRequest\x1a .roster.v1.GetPastStatusResponse\"\x03\x90\x02\x01\x12Q\n\x0bListMembers\x12\x1d.roster.v1.ListMembersRequest\x1a\x1e.roster.v1.ListMembersResponse\"\x03\x90\x02\x01\x12I\n\nJoinMember\x12\x1c.roster.v1.JoinMemberRequest\x1a\x1d.roster.v1.JoinMemberResponse\x12O\n\x0cRemoveMember\x12\x1e.roster.v1.RemoveMemberRequest\x1a\x1f.roster.v1.RemoveMemberResponse\x12\x61\n\x12TransferLeadership\x12$.roster.v1.TransferLeadershipRequest\x1a%.roster.v1.TransferLeadershipResponse\x12U\n\x0eSnapshotMember\x12 .roster.v1.SnapshotMemberRequest\x1a!.roster.v1.SnapshotMemberResponse\x12V\n\x0cSaveSnapshot\x12\x1e.roster.v1.SaveSnapshotRequest\x1a\x1f.roster.v1.SaveSnapshotResponse\"\x03\x90\x02\x01\x30\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17roster/v1/cluster.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x17roster/v1/problem.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x16roster/v1/verify.proto\"\xce\x01\n\x07\x43luster\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12)\n\x07profile\x18\x04 \x01(\x0e\x32\x18.roster.v1.TimingProfile\x12/\n\x0b\x63reate_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x15\n\rround_trip_ms\x18\x06 \x01(\r\x12\x0e\n\x06schema\x18\x07 \x01(\r\x12\x17\n\x0fno_certificates\x18\x08 \x01(\x08\"\xc6\x02\n\x06Member\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x14\n\x0craft_address\x18\x03 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x04 \x01(\t\x12\x12\n\nmax_schema\x18\x05 \x01(\r\x12\x0f\n\x07version\x18\x06 \x01(\t\x12\x0e\n\x06leader\x18\x07 \x01(\x08\x12\r\n\x05voter\x18\x08 \x01(\x08\x12\r\n\x05index\x18\t \x01(\x04\x12%\n\x05state\x18\n \x01(\x0e\x32\x16.roster.v1.MemberState\x12\x32\n\x0fsilent_duration\x18\x0b \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x10\n\x08\x64iverged\x18\x0c \x01(\x08\x12,\n\x0cunreached_by\x18\r \x03(\x0b\x32\x16.roster.v1.UnreachedBy\x12\r\n\x05trust\x18( \x01(\r\"J\n\x0bUnreachedBy\x12\x0e\n\x06member\x18\x01 \x01(\t\x12+\n\x08\x64uration\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"?\n\x0eStatusTopology\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\r\n\x05model\x18\x03 \x01(\t\"\xc2\x01\n\x08Survival\x12\x10\n\x08\x61ny_node\x18\x01 \x01(\x08\x12\x10\n\x08\x61ny_zone\x18\x02 \x01(\x08\x12\x12\n\nany_region\x18\x03 \x01(\x08\x12\x0f\n\x07members\x18\x04 \x01(\r\x12 \n\x05\x66\x61tal\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12!\n\x06unkept\x18\x06 \x03(\x0b\x32\x11.roster.v1.Reason\x12(\n\x04time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xeb\x01\n\rServiceStatus\x12\r\n\x05ready\x18\x01 \x01(\r\x12\r\n\x05\x66loor\x18\x02 \x01(\r\x12\r\n\x05nodes\x18\x03 \x03(\t\x12\x16\n\x0e\x66loor_in_force\x18\x04 \x01(\r\x12\x0e\n\x06wanted\x18\x05 \x01(\r\x12\x11\n\tstand_ins\x18\x06 \x03(\t\x12\x15\n\x08sessions\x18\x07 \x01(\rH\x00\x88\x01\x01\x12\x1c\n\x0fqueued_messages\x18\x08 \x01(\rH\x01\x88\x01\x01\x12\x12\n\x05slots\x18\t \x01(\rH\x02\x88\x01\x01\x42\x0b\n\t_sessionsB\x12\n\x10_queued_messagesB\x08\n\x06_slots\"\xc7\x03\n\nNodeStatus\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0e\n\x06region\x18\x02 \x01(\t\x12\x0c\n\x04zone\x18\x03 \x01(\t\x12#\n\x05state\x18\x04 \x01(\x0e\x32\x14.roster.v1.NodeState\x12\x10\n\x08\x63ordoned\x18\x05 \x01(\x08\x12\x10\n\x08services\x18\x06 \x03(\t\x12\x10\n\x08\x64raining\x18\x07 \x03(\t\x12\r\n\x05pools\x18\x08 \x03(\t\x12\x11\n\tstand_ins\x18\t \x03(\t\x12\"\n\x04mode\x18\n \x01(\x0e\x32\x14.roster.v1.AgentMode\x12\x0f\n\x07\x64rained\x18\x0b \x01(\x08\x12\x0e\n\x06\x66rozen\x18\x0c \x01(\x08\x12\x15\n\rbeing_drained\x18\r \x01(\x08\x12\x15\n\ragent_version\x18\x0e \x01(\t\x12\x18\n\x10\x61gent_capability\x18\x0f \x01(\r\x12\x17\n\x0fqueued_messages\x18\x10 \x01(\r\x12\x15\n\rqueue_unknown\x18\x11 \x01(\x08\x12\x13\n\x0buser_groups\x18\x12 \x01(\r\x12\x16\n\x0eplanned_outage\x18< \x01(\x08\x12(\n\x06health\x18= \x03(\x0b\x32\x18.roster.v1.ServiceHealth\"U\n\x0e\x45ndpointCounts\x12\r\n\x05ready\x18\x01 \x01(\r\x12\x11\n\tnot_ready\x18\x02 \x01(\r\x12\x10\n\x08\x64raining\x18\x03 \x01(\r\x12\x0f\n\x07unknown\x18\x04 \x01(\r\"\x9e\x02\n\x0cStatusMember\x12\n\n\x02id\x18\x01 \x01(\t\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0e\n\x06leader\x18\x03 \x01(\x08\x12\x0c\n\x04name\x18\x04 \x01(\t\x12\r\n\x05voter\x18\x05 \x01(\x08\x12%\n\x05state\x18\x06 \x01(\x0e\x32\x16.roster.v1.MemberState\x12\x32\n\x0fsilent_duration\x18\x07 \x01(\x0b\x32\x19.google.protobuf.Duration\x12,\n\x0cunreached_by\x18\x08 \x03(\x0b\x32\x16.roster.v1.UnreachedBy\x12\x0f\n\x07version\x18\t \x01(\t\x12\x12\n\nmax_schema\x18\n \x01(\r\x12\x16\n\x0eplanned_outage\x18< \x01(\x08\"\xe8\n\n\x06Status\x12%\n\x05state\x18\x01 \x01(\x0e\x32\x16.roster.v1.StatusState\x12+\n\x08topology\x18\x02 \x01(\x0b\x32\x19.roster.v1.StatusTopology\x12\x0f\n\x07settled\x18\x03 \x01(\x08\x12\x31\n\x08services\x18\x04 \x03(\x0b\x32\x1f.roster.v1.Status.ServicesEntry\x12$\n\x05nodes\x18\x05 \x03(\x0b\x32\x15.roster.v1.NodeStatus\x12,\n\tendpoints\x18\x06 \x01(\x0b\x32\x19.roster.v1.EndpointCounts\x12(\n\x07members\x18\x07 \x03(\x0b\x32\x17.roster.v1.StatusMember\x12$\n\tsentences\x18\x08 \x03(\x0b\x32\x11.roster.v1.Reason\x12&\n\tshortages\x18\t \x03(\x0b\x32\x13.roster.v1.Shortage\x12\x0f\n\x07\x63luster\x18\n \x01(\t\x12\x12\n\ncluster_id\x18\x0b \x01(\t\x12\r\n\x05\x65poch\x18\x0c \x01(\x04\x12\r\n\x05index\x18\r \x01(\x04\x12\x0c\n\x04term\x18\x0e \x01(\x04\x12)\n\x07profile\x18\x0f \x01(\x0e\x32\x18.roster.v1.TimingProfile\x12\x13\n\x0b\x61nswered_by\x18\x10 \x01(\t\x12\r\n\x05stale\x18\x11 \x01(\x08\x12&\n\x03\x61ge\x18[ \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x14\n\x0cpassed_on_to\x18\\ \x01(\t\x12(\n\x04time\x18\x12 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12&\n\tsafe_mode\x18\x13 \x01(\x0b\x32\x13.roster.v1.SafeMode\x12\"\n\x07\x66reezes\x18\x14 \x03(\x0b\x32\x11.roster.v1.Freeze\x12&\n\x05plans\x18\x15 \x03(\x0b\x32\x17.roster.v1.ProposedPlan\x12#\n\x07rollout\x18\x16 \x01(\x0b\x32\x12.roster.v1.Rollout\x12%\n\x08survival\x18\x17 \x01(\x0b\x32\x13.roster.v1.Survival\x12\x0e\n\x06schema\x18\x18 \x01(\r\x12)\n\x0cscaled_pools\x18\x19 \x03(\x0b\x32\x13.roster.v1.PoolSize\x12\x17\n\ndns_serial\x18\x1e \x01(\rH\x00\x88\x01\x01\x12=\n\x15\x65xpiring_certificates\x18( \x03(\x0b\x32\x1e.roster.v1.ExpiringCertificate\x12+\n\x0bmaintenance\x18< \x01(\x0b\x32\x16.roster.v1.Maintenance\x12\x14\n\x0cplanned_work\x18= \x01(\x08\x12!\n\x19mail_certificate_warnings\x18P \x01(\r\x12\x1b\n\x13offline_user_groups\x18Q \x01(\r\x12$\n\x08\x66indings\x18R \x03(\x0b\x32\x12.roster.v1.Finding\x12 \n\x06spares\x18S \x03(\x0b\x32\x10.roster.v1.Spare\x12,\n\tverifiers\x18T \x03(\x0b\x32\x19.roster.v1.VerifierStatus\x12&\n\tbalancers\x18U \x03(\x0b\x32\x13.roster.v1.Balancer\x12$\n\x08problems\x18Z \x03(\x0b\x32\x12.roster.v1.Problem\x1aI\n\rServicesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\'\n\x05value\x18\x02 \x01(\x0b\x32\x18.roster.v1.ServiceStatus:\x02\x38\x01\x42\r\n\x0b_dns_serial\"\xf0\x01\n\x07\x46inding\x12\"\n\x07\x65\x66\x66\x65\x63ts\x18\x01 \x03(\x0b\x32\x11.roster.v1.Reason\x12 \n\x05\x63\x61use\x18\x02 \x01(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07\x61\x63tions\x18\x03 \x03(\x0b\x32\x11.roster.v1.Reason\x12\x1e\n\x03\x66ix\x18\x04 \x01(\x0b\x32\x11.roster.v1.Reason\x12%\n\x08severity\x18\x05 \x01(\x0e\x32\x13.roster.v1.Severity\x12#\n\x07subject\x18\x06 \x01(\x0b\x32\x12.roster.v1.Subject\x12\x0f\n\x07planned\x18\x07 \x01(\x08\"!\n\x10GetStatusRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"M\n\x11GetStatusResponse\x12!\n\x06status\x18\x01 \x01(\x0b\x32\x11.roster.v1.Status\x12\x15\n\rallowed_calls\x18\x02 \x03(\t\"\x7f\n\x14GetPastStatusRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12(\n\x04time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12.\n\nstart_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"\xb0\x02\n\x15GetPastStatusResponse\x12!\n\x06status\x18\x01 \x01(\x0b\x32\x11.roster.v1.Status\x12/\n\x0boldest_time\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x38\n\x14previous_change_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x34\n\x10next_change_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x30\n\x0c\x63hange_times\x18\x05 \x03(\x0b\x32\x1a.google.protobuf.Timestamp\x12!\n\x07\x63hanges\x18\x06 \x03(\x0b\x32\x10.roster.v1.Event\"J\n\x12ListMembersRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\x12\x11\n\tpage_size\x18\x02 \x01(\x05\x12\x12\n\npage_token\x18\x03 \x01(\t\"a\n\x13ListMembersResponse\x12\"\n\x07members\x18\x01 \x03(\x0b\x32\x11.roster.v1.Member\x12\r\n\x05index\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"J\n\x11JoinMemberRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12!\n\x06member\x18\x02 \x01(\x0b\x32\x11.roster.v1.Member\"]\n\x12JoinMemberResponse\x12#\n\x07\x63luster\x18\x01 \x01(\x0b\x32\x12.roster.v1.Cluster\x12\"\n\x07members\x18\x02 \x03(\x0b\x32\x11.roster.v1.Member\"5\n\x13RemoveMemberRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\"%\n\x14RemoveMemberResponse\x12\r\n\x05index\x18\x01 \x01(\x04\"\'\n\x19TransferLeadershipRequest\x12\n\n\x02id\x18\x01 \x01(\t\",\n\x1aTransferLeadershipResponse\x12\x0e\n\x06leader\x18\x01 \x01(\t\"\x17\n\x15SnapshotMemberRequest\";\n\x16SnapshotMemberResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\x12\n\nsize_bytes\x18\x02 \x01(\x04\"$\n\x13SaveSnapshotRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"3\n\x14SaveSnapshotResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12\r\n\x05index\x18\x02 \x01(\x04*{\n\rTimingProfile\x12\x1e\n\x1aTIMING_PROFILE_UNSPECIFIED\x10\x00\x12\x16\n\x12TIMING_PROFILE_LAN\x10\x01\x12\x16\n\x12TIMING_PROFILE_WAN\x10\x02\x12\x1a\n\x16TIMING_PROFILE_RELAXED\x10\x03*\x8d\x01\n\x0bMemberState\x12\x1c\n\x18MEMBER_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fMEMBER_STATE_UP\x10\x01\x12\x17\n\x13MEMBER_STATE_SILENT\x10\x02\x12\x19\n\x15MEMBER_STATE_DIVERGED\x10\x03\x12\x17\n\x13MEMBER_STATE_BEHIND\x10\x04*\xcb\x01\n\x0bStatusState\x12\x1c\n\x18STATUS_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fSTATUS_STATE_OK\x10\x01\x12\x19\n\x15STATUS_STATE_DEGRADED\x10\x02\x12\x1a\n\x16STATUS_STATE_SAFE_MODE\x10\x03\x12\x17\n\x13STATUS_STATE_FROZEN\x10\x04\x12\x1d\n\x19STATUS_STATE_FLOOR_BROKEN\x10\x05\x12\x1a\n\x16STATUS_STATE_NO_QUORUM\x10\x06\x32\xb7\x05\n\x0e\x43lusterService\x12K\n\tGetStatus\x12\x1b.roster.v1.GetStatusRequest\x1a\x1c.roster.v1.GetStatusResponse\"\x03\x90\x02\x01\x12W\n\rGetPastStatus\x12\x1f.roster.v1.GetPastStatusRequest\x1a .roster.v1.GetPastStatusResponse\"\x03\x90\x02\x01\x12Q\n\x0bListMembers\x12\x1d.roster.v1.ListMembersRequest\x1a\x1e.roster.v1.ListMembersResponse\"\x03\x90\x02\x01\x12I\n\nJoinMember\x12\x1c.roster.v1.JoinMemberRequest\x1a\x1d.roster.v1.JoinMemberResponse\x12O\n\x0cRemoveMember\x12\x1e.roster.v1.RemoveMemberRequest\x1a\x1f.roster.v1.RemoveMemberResponse\x12\x61\n\x12TransferLeadership\x12$.roster.v1.TransferLeadershipRequest\x1a%.roster.v1.TransferLeadershipResponse\x12U\n\x0eSnapshotMember\x12 .roster.v1.SnapshotMemberRequest\x1a!.roster.v1.SnapshotMemberResponse\x12V\n\x0cSaveSnapshot\x12\x1e.roster.v1.SaveSnapshotRequest\x1a\x1f.roster.v1.SaveSnapshotResponse\"\x03\x90\x02\x01\x30\x01\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.cluster_pb2', globals())
@@ -45,68 +46,68 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _CLUSTERSERVICE.methods_by_name['ListMembers']._serialized_options = b'\220\002\001'
   _CLUSTERSERVICE.methods_by_name['SaveSnapshot']._options = None
   _CLUSTERSERVICE.methods_by_name['SaveSnapshot']._serialized_options = b'\220\002\001'
-  _TIMINGPROFILE._serialized_start=5186
-  _TIMINGPROFILE._serialized_end=5309
-  _MEMBERSTATE._serialized_start=5312
-  _MEMBERSTATE._serialized_end=5453
-  _STATUSSTATE._serialized_start=5456
-  _STATUSSTATE._serialized_end=5659
-  _CLUSTER._serialized_start=395
-  _CLUSTER._serialized_end=601
-  _MEMBER._serialized_start=604
-  _MEMBER._serialized_end=930
-  _UNREACHEDBY._serialized_start=932
-  _UNREACHEDBY._serialized_end=1006
-  _STATUSTOPOLOGY._serialized_start=1008
-  _STATUSTOPOLOGY._serialized_end=1071
-  _SURVIVAL._serialized_start=1074
-  _SURVIVAL._serialized_end=1268
-  _SERVICESTATUS._serialized_start=1271
-  _SERVICESTATUS._serialized_end=1506
-  _NODESTATUS._serialized_start=1509
-  _NODESTATUS._serialized_end=1964
-  _ENDPOINTCOUNTS._serialized_start=1966
-  _ENDPOINTCOUNTS._serialized_end=2051
-  _STATUSMEMBER._serialized_start=2054
-  _STATUSMEMBER._serialized_end=2340
-  _STATUS._serialized_start=2343
-  _STATUS._serialized_end=3687
-  _STATUS_SERVICESENTRY._serialized_start=3599
-  _STATUS_SERVICESENTRY._serialized_end=3672
-  _FINDING._serialized_start=3690
-  _FINDING._serialized_end=3930
-  _GETSTATUSREQUEST._serialized_start=3932
-  _GETSTATUSREQUEST._serialized_end=3965
-  _GETSTATUSRESPONSE._serialized_start=3967
-  _GETSTATUSRESPONSE._serialized_end=4044
-  _GETPASTSTATUSREQUEST._serialized_start=4046
-  _GETPASTSTATUSREQUEST._serialized_end=4173
-  _GETPASTSTATUSRESPONSE._serialized_start=4176
-  _GETPASTSTATUSRESPONSE._serialized_end=4480
-  _LISTMEMBERSREQUEST._serialized_start=4482
-  _LISTMEMBERSREQUEST._serialized_end=4556
-  _LISTMEMBERSRESPONSE._serialized_start=4558
-  _LISTMEMBERSRESPONSE._serialized_end=4655
-  _JOINMEMBERREQUEST._serialized_start=4657
-  _JOINMEMBERREQUEST._serialized_end=4731
-  _JOINMEMBERRESPONSE._serialized_start=4733
-  _JOINMEMBERRESPONSE._serialized_end=4826
-  _REMOVEMEMBERREQUEST._serialized_start=4828
-  _REMOVEMEMBERREQUEST._serialized_end=4881
-  _REMOVEMEMBERRESPONSE._serialized_start=4883
-  _REMOVEMEMBERRESPONSE._serialized_end=4920
-  _TRANSFERLEADERSHIPREQUEST._serialized_start=4922
-  _TRANSFERLEADERSHIPREQUEST._serialized_end=4961
-  _TRANSFERLEADERSHIPRESPONSE._serialized_start=4963
-  _TRANSFERLEADERSHIPRESPONSE._serialized_end=5007
-  _SNAPSHOTMEMBERREQUEST._serialized_start=5009
-  _SNAPSHOTMEMBERREQUEST._serialized_end=5032
-  _SNAPSHOTMEMBERRESPONSE._serialized_start=5034
-  _SNAPSHOTMEMBERRESPONSE._serialized_end=5093
-  _SAVESNAPSHOTREQUEST._serialized_start=5095
-  _SAVESNAPSHOTREQUEST._serialized_end=5131
-  _SAVESNAPSHOTRESPONSE._serialized_start=5133
-  _SAVESNAPSHOTRESPONSE._serialized_end=5184
-  _CLUSTERSERVICE._serialized_start=5662
-  _CLUSTERSERVICE._serialized_end=6357
+  _TIMINGPROFILE._serialized_start=5251
+  _TIMINGPROFILE._serialized_end=5374
+  _MEMBERSTATE._serialized_start=5377
+  _MEMBERSTATE._serialized_end=5518
+  _STATUSSTATE._serialized_start=5521
+  _STATUSSTATE._serialized_end=5724
+  _CLUSTER._serialized_start=420
+  _CLUSTER._serialized_end=626
+  _MEMBER._serialized_start=629
+  _MEMBER._serialized_end=955
+  _UNREACHEDBY._serialized_start=957
+  _UNREACHEDBY._serialized_end=1031
+  _STATUSTOPOLOGY._serialized_start=1033
+  _STATUSTOPOLOGY._serialized_end=1096
+  _SURVIVAL._serialized_start=1099
+  _SURVIVAL._serialized_end=1293
+  _SERVICESTATUS._serialized_start=1296
+  _SERVICESTATUS._serialized_end=1531
+  _NODESTATUS._serialized_start=1534
+  _NODESTATUS._serialized_end=1989
+  _ENDPOINTCOUNTS._serialized_start=1991
+  _ENDPOINTCOUNTS._serialized_end=2076
+  _STATUSMEMBER._serialized_start=2079
+  _STATUSMEMBER._serialized_end=2365
+  _STATUS._serialized_start=2368
+  _STATUS._serialized_end=3752
+  _STATUS_SERVICESENTRY._serialized_start=3664
+  _STATUS_SERVICESENTRY._serialized_end=3737
+  _FINDING._serialized_start=3755
+  _FINDING._serialized_end=3995
+  _GETSTATUSREQUEST._serialized_start=3997
+  _GETSTATUSREQUEST._serialized_end=4030
+  _GETSTATUSRESPONSE._serialized_start=4032
+  _GETSTATUSRESPONSE._serialized_end=4109
+  _GETPASTSTATUSREQUEST._serialized_start=4111
+  _GETPASTSTATUSREQUEST._serialized_end=4238
+  _GETPASTSTATUSRESPONSE._serialized_start=4241
+  _GETPASTSTATUSRESPONSE._serialized_end=4545
+  _LISTMEMBERSREQUEST._serialized_start=4547
+  _LISTMEMBERSREQUEST._serialized_end=4621
+  _LISTMEMBERSRESPONSE._serialized_start=4623
+  _LISTMEMBERSRESPONSE._serialized_end=4720
+  _JOINMEMBERREQUEST._serialized_start=4722
+  _JOINMEMBERREQUEST._serialized_end=4796
+  _JOINMEMBERRESPONSE._serialized_start=4798
+  _JOINMEMBERRESPONSE._serialized_end=4891
+  _REMOVEMEMBERREQUEST._serialized_start=4893
+  _REMOVEMEMBERREQUEST._serialized_end=4946
+  _REMOVEMEMBERRESPONSE._serialized_start=4948
+  _REMOVEMEMBERRESPONSE._serialized_end=4985
+  _TRANSFERLEADERSHIPREQUEST._serialized_start=4987
+  _TRANSFERLEADERSHIPREQUEST._serialized_end=5026
+  _TRANSFERLEADERSHIPRESPONSE._serialized_start=5028
+  _TRANSFERLEADERSHIPRESPONSE._serialized_end=5072
+  _SNAPSHOTMEMBERREQUEST._serialized_start=5074
+  _SNAPSHOTMEMBERREQUEST._serialized_end=5097
+  _SNAPSHOTMEMBERRESPONSE._serialized_start=5099
+  _SNAPSHOTMEMBERRESPONSE._serialized_end=5158
+  _SAVESNAPSHOTREQUEST._serialized_start=5160
+  _SAVESNAPSHOTREQUEST._serialized_end=5196
+  _SAVESNAPSHOTRESPONSE._serialized_start=5198
+  _SAVESNAPSHOTRESPONSE._serialized_end=5249
+  _CLUSTERSERVICE._serialized_start=5727
+  _CLUSTERSERVICE._serialized_end=6422
 # @@protoc_insertion_point(module_scope)

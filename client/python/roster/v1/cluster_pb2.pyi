@@ -10,6 +10,7 @@ import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import google.protobuf.timestamp_pb2
 import roster.v1.authority_pb2
+import roster.v1.backend_pb2
 import roster.v1.event_pb2
 import roster.v1.guard_pb2
 import roster.v1.health_pb2
@@ -670,6 +671,7 @@ class Status(google.protobuf.message.Message):
     FINDINGS_FIELD_NUMBER: builtins.int
     SPARES_FIELD_NUMBER: builtins.int
     VERIFIERS_FIELD_NUMBER: builtins.int
+    BALANCERS_FIELD_NUMBER: builtins.int
     PROBLEMS_FIELD_NUMBER: builtins.int
     state: global___StatusState.ValueType
     @property
@@ -782,6 +784,10 @@ class Status(google.protobuf.message.Message):
         """The verifiers, sorted by name."""
         pass
     @property
+    def balancers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.backend_pb2.Balancer]:
+        """The balancers whose renderers report, sorted by name."""
+        pass
+    @property
     def problems(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.problem_pb2.Problem]:
         """The facts behind state, findings and sentences. Like the sentences, it has
         only the first ten of many similar ones.
@@ -825,10 +831,11 @@ class Status(google.protobuf.message.Message):
         findings: typing.Optional[typing.Iterable[global___Finding]] = ...,
         spares: typing.Optional[typing.Iterable[roster.v1.health_pb2.Spare]] = ...,
         verifiers: typing.Optional[typing.Iterable[roster.v1.verify_pb2.VerifierStatus]] = ...,
+        balancers: typing.Optional[typing.Iterable[roster.v1.backend_pb2.Balancer]] = ...,
         problems: typing.Optional[typing.Iterable[roster.v1.problem_pb2.Problem]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","age",b"age","dns_serial",b"dns_serial","endpoints",b"endpoints","maintenance",b"maintenance","rollout",b"rollout","safe_mode",b"safe_mode","survival",b"survival","time",b"time","topology",b"topology"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","age",b"age","answered_by",b"answered_by","cluster",b"cluster","cluster_id",b"cluster_id","dns_serial",b"dns_serial","endpoints",b"endpoints","epoch",b"epoch","expiring_certificates",b"expiring_certificates","findings",b"findings","freezes",b"freezes","index",b"index","mail_certificate_warnings",b"mail_certificate_warnings","maintenance",b"maintenance","members",b"members","nodes",b"nodes","offline_user_groups",b"offline_user_groups","passed_on_to",b"passed_on_to","planned_work",b"planned_work","plans",b"plans","problems",b"problems","profile",b"profile","rollout",b"rollout","safe_mode",b"safe_mode","scaled_pools",b"scaled_pools","schema",b"schema","sentences",b"sentences","services",b"services","settled",b"settled","shortages",b"shortages","spares",b"spares","stale",b"stale","state",b"state","survival",b"survival","term",b"term","time",b"time","topology",b"topology","verifiers",b"verifiers"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","age",b"age","answered_by",b"answered_by","balancers",b"balancers","cluster",b"cluster","cluster_id",b"cluster_id","dns_serial",b"dns_serial","endpoints",b"endpoints","epoch",b"epoch","expiring_certificates",b"expiring_certificates","findings",b"findings","freezes",b"freezes","index",b"index","mail_certificate_warnings",b"mail_certificate_warnings","maintenance",b"maintenance","members",b"members","nodes",b"nodes","offline_user_groups",b"offline_user_groups","passed_on_to",b"passed_on_to","planned_work",b"planned_work","plans",b"plans","problems",b"problems","profile",b"profile","rollout",b"rollout","safe_mode",b"safe_mode","scaled_pools",b"scaled_pools","schema",b"schema","sentences",b"sentences","services",b"services","settled",b"settled","shortages",b"shortages","spares",b"spares","stale",b"stale","state",b"state","survival",b"survival","term",b"term","time",b"time","topology",b"topology","verifiers",b"verifiers"]) -> None: ...
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_dns_serial",b"_dns_serial"]) -> typing.Optional[typing_extensions.Literal["dns_serial"]]: ...
 global___Status = Status
 

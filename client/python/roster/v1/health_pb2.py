@@ -15,7 +15,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xcc\x02\n\x06Signal\x12\x0c\n\x04name\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0e\x32\x16.roster.v1.SignalValue\x12/\n\x0b\x63hange_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06\x64\x65tail\x18\x04 \x01(\t\x12\x0e\n\x06passed\x18\x05 \x01(\x08\x12\x18\n\x10passed_elsewhere\x18\x06 \x01(\x08\x12\x36\n\x12known_failure_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06\x63onfig\x18\x08 \x01(\t\x12\x0e\n\x06\x65\x64ited\x18\t \x01(\x08\x12\r\n\x05\x61\x64\x64\x65\x64\x18\n \x01(\x08\x12\x12\n\nuncompared\x18\x0b \x01(\x08\x12\'\n\tdiagnosis\x18\x0c \x01(\x0b\x32\x14.roster.v1.Diagnosis\"\xac\x01\n\rServiceHealth\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x1f\n\x05grade\x18\x02 \x01(\x0e\x32\x10.roster.v1.Grade\x12\"\n\x07signals\x18\x03 \x03(\x0b\x32\x11.roster.v1.Signal\x12\x0c\n\x04idle\x18\x04 \x01(\x08\x12\x15\n\rknown_to_work\x18\x05 \x01(\x08\x12 \n\x05parts\x18\x06 \x03(\x0b\x32\x11.roster.v1.Signal\"N\n\x0cServiceGrade\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0f\n\x07service\x18\x02 \x01(\t\x12\x1f\n\x05grade\x18\x03 \x01(\x0e\x32\x10.roster.v1.Grade\"A\n\x05Spare\x12\x0c\n\x04node\x18\x01 \x01(\t\x12*\n\x08services\x18\x02 \x03(\x0b\x32\x18.roster.v1.ServiceHealth*y\n\x05Grade\x12\x15\n\x11GRADE_UNSPECIFIED\x10\x00\x12\x0e\n\nGRADE_GOOD\x10\x01\x12\x11\n\rGRADE_UNKNOWN\x10\x02\x12\x12\n\x0eGRADE_IMPAIRED\x10\x03\x12\x0e\n\nGRADE_GONE\x10\x04\x12\x12\n\x0eGRADE_UNSTEADY\x10\x05*t\n\x0bSignalValue\x12\x1c\n\x18SIGNAL_VALUE_UNSPECIFIED\x10\x00\x12\x15\n\x11SIGNAL_VALUE_TRUE\x10\x01\x12\x18\n\x14SIGNAL_VALUE_UNKNOWN\x10\x02\x12\x16\n\x12SIGNAL_VALUE_FALSE\x10\x03\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/health.proto\x12\troster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/reason.proto\"\xcc\x02\n\x06Signal\x12\x0c\n\x04name\x18\x01 \x01(\t\x12%\n\x05value\x18\x02 \x01(\x0e\x32\x16.roster.v1.SignalValue\x12/\n\x0b\x63hange_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06\x64\x65tail\x18\x04 \x01(\t\x12\x0e\n\x06passed\x18\x05 \x01(\x08\x12\x18\n\x10passed_elsewhere\x18\x06 \x01(\x08\x12\x36\n\x12known_failure_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06\x63onfig\x18\x08 \x01(\t\x12\x0e\n\x06\x65\x64ited\x18\t \x01(\x08\x12\r\n\x05\x61\x64\x64\x65\x64\x18\n \x01(\x08\x12\x12\n\nuncompared\x18\x0b \x01(\x08\x12\'\n\tdiagnosis\x18\x0c \x01(\x0b\x32\x14.roster.v1.Diagnosis\"\xbe\x01\n\rServiceHealth\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\x1f\n\x05grade\x18\x02 \x01(\x0e\x32\x10.roster.v1.Grade\x12\"\n\x07signals\x18\x03 \x03(\x0b\x32\x11.roster.v1.Signal\x12\x0c\n\x04idle\x18\x04 \x01(\x08\x12\x15\n\rknown_to_work\x18\x05 \x01(\x08\x12 \n\x05parts\x18\x06 \x03(\x0b\x32\x11.roster.v1.Signal\x12\x10\n\x08unproven\x18\x07 \x01(\x08\"N\n\x0cServiceGrade\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0f\n\x07service\x18\x02 \x01(\t\x12\x1f\n\x05grade\x18\x03 \x01(\x0e\x32\x10.roster.v1.Grade\"A\n\x05Spare\x12\x0c\n\x04node\x18\x01 \x01(\t\x12*\n\x08services\x18\x02 \x03(\x0b\x32\x18.roster.v1.ServiceHealth*y\n\x05Grade\x12\x15\n\x11GRADE_UNSPECIFIED\x10\x00\x12\x0e\n\nGRADE_GOOD\x10\x01\x12\x11\n\rGRADE_UNKNOWN\x10\x02\x12\x12\n\x0eGRADE_IMPAIRED\x10\x03\x12\x0e\n\nGRADE_GONE\x10\x04\x12\x12\n\x0eGRADE_UNSTEADY\x10\x05*t\n\x0bSignalValue\x12\x1c\n\x18SIGNAL_VALUE_UNSPECIFIED\x10\x00\x12\x15\n\x11SIGNAL_VALUE_TRUE\x10\x01\x12\x18\n\x14SIGNAL_VALUE_UNKNOWN\x10\x02\x12\x16\n\x12SIGNAL_VALUE_FALSE\x10\x03\x42!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.health_pb2', globals())
@@ -23,16 +23,16 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'Z\037roster/proto/roster/v1;rosterv1'
-  _GRADE._serialized_start=751
-  _GRADE._serialized_end=872
-  _SIGNALVALUE._serialized_start=874
-  _SIGNALVALUE._serialized_end=990
+  _GRADE._serialized_start=769
+  _GRADE._serialized_end=890
+  _SIGNALVALUE._serialized_start=892
+  _SIGNALVALUE._serialized_end=1008
   _SIGNAL._serialized_start=95
   _SIGNAL._serialized_end=427
   _SERVICEHEALTH._serialized_start=430
-  _SERVICEHEALTH._serialized_end=602
-  _SERVICEGRADE._serialized_start=604
-  _SERVICEGRADE._serialized_end=682
-  _SPARE._serialized_start=684
-  _SPARE._serialized_end=749
+  _SERVICEHEALTH._serialized_end=620
+  _SERVICEGRADE._serialized_start=622
+  _SERVICEGRADE._serialized_end=700
+  _SPARE._serialized_start=702
+  _SPARE._serialized_end=767
 # @@protoc_insertion_point(module_scope)

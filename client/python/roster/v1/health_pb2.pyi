@@ -180,6 +180,7 @@ class ServiceHealth(google.protobuf.message.Message):
     IDLE_FIELD_NUMBER: builtins.int
     KNOWN_TO_WORK_FIELD_NUMBER: builtins.int
     PARTS_FIELD_NUMBER: builtins.int
+    UNPROVEN_FIELD_NUMBER: builtins.int
     service: typing.Text
     grade: global___Grade.ValueType
     """The worst grade among the signals."""
@@ -194,7 +195,7 @@ class ServiceHealth(google.protobuf.message.Message):
     """The service is not assigned, so the grade is what a start would probably get."""
 
     known_to_work: builtins.bool
-    """The grade is good, and the last check has passed."""
+    """The grade is good, the last check has passed, and it is not unproven."""
 
     @property
     def parts(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Signal]:
@@ -202,6 +203,9 @@ class ServiceHealth(google.protobuf.message.Message):
         detail says why.
         """
         pass
+    unproven: builtins.bool
+    """It has not done a client's work since its node was changed."""
+
     def __init__(self,
         *,
         service: typing.Text = ...,
@@ -210,8 +214,9 @@ class ServiceHealth(google.protobuf.message.Message):
         idle: builtins.bool = ...,
         known_to_work: builtins.bool = ...,
         parts: typing.Optional[typing.Iterable[global___Signal]] = ...,
+        unproven: builtins.bool = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["grade",b"grade","idle",b"idle","known_to_work",b"known_to_work","parts",b"parts","service",b"service","signals",b"signals"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["grade",b"grade","idle",b"idle","known_to_work",b"known_to_work","parts",b"parts","service",b"service","signals",b"signals","unproven",b"unproven"]) -> None: ...
 global___ServiceHealth = ServiceHealth
 
 class ServiceGrade(google.protobuf.message.Message):

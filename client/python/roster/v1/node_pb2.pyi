@@ -537,6 +537,7 @@ class Node(google.protobuf.message.Message):
     USER_GROUPS_FIELD_NUMBER: builtins.int
     KEPT_SERVICES_FIELD_NUMBER: builtins.int
     MISSED_HEARTBEATS_FIELD_NUMBER: builtins.int
+    UNPROVEN_FIELD_NUMBER: builtins.int
     id: typing.Text
     instance: typing.Text
     """Random id of the agent's data folder."""
@@ -704,6 +705,12 @@ class Node(google.protobuf.message.Message):
     connection has ended.
     """
 
+    @property
+    def unproven(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Unproven]:
+        """The services that have not done a client's work since the node was changed,
+        sorted by service.
+        """
+        pass
     def __init__(self,
         *,
         id: typing.Text = ...,
@@ -748,10 +755,45 @@ class Node(google.protobuf.message.Message):
         user_groups: builtins.int = ...,
         kept_services: typing.Optional[typing.Iterable[typing.Text]] = ...,
         missed_heartbeats: builtins.bool = ...,
+        unproven: typing.Optional[typing.Iterable[global___Unproven]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["ahead",b"ahead","claims",b"claims","queue_move",b"queue_move","register_time",b"register_time","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","state_change_time",b"state_change_time","supersedes",b"supersedes"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","kept_services",b"kept_services","labels",b"labels","local_data",b"local_data","missed_heartbeats",b"missed_heartbeats","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","agent_capability",b"agent_capability","agent_version",b"agent_version","ahead",b"ahead","assignment_index",b"assignment_index","assignments",b"assignments","backoffs",b"backoffs","boot_id",b"boot_id","capacity",b"capacity","claims",b"claims","daemons",b"daemons","flaps",b"flaps","generation",b"generation","host_freeze",b"host_freeze","host_members",b"host_members","id",b"id","index",b"index","instance",b"instance","kept_services",b"kept_services","labels",b"labels","local_data",b"local_data","missed_heartbeats",b"missed_heartbeats","mode",b"mode","needs_pool",b"needs_pool","process",b"process","queue_move",b"queue_move","region",b"region","register_time",b"register_time","renamed_to",b"renamed_to","reported_generation",b"reported_generation","reports",b"reports","return_time",b"return_time","second_agent",b"second_agent","settings",b"settings","settings_changes",b"settings_changes","state",b"state","state_change_time",b"state_change_time","supersedes",b"supersedes","trust",b"trust","unconfirmed",b"unconfirmed","unproven",b"unproven","user_groups",b"user_groups","zone",b"zone"]) -> None: ...
 global___Node = Node
+
+class Unproven(google.protobuf.message.Message):
+    """Unproven says that a service has not done a client's work since a change.
+    Beside proven peers, it gets few clients or none.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    SERVICE_FIELD_NUMBER: builtins.int
+    CHANGE_TIME_FIELD_NUMBER: builtins.int
+    AWAITS_TEST_FIELD_NUMBER: builtins.int
+    FAILURE_FIELD_NUMBER: builtins.int
+    service: typing.Text
+    @property
+    def change_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
+        """When a maintenance's work or a start began, or when its clients failed; the
+        leader's time.
+        """
+        pass
+    awaits_test: builtins.bool
+    """A verifier can test it, so it gets no other clients until then."""
+
+    @property
+    def failure(self) -> roster.v1.reason_pb2.Reason:
+        """Why its last test has failed. Null if none has."""
+        pass
+    def __init__(self,
+        *,
+        service: typing.Text = ...,
+        change_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        awaits_test: builtins.bool = ...,
+        failure: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
+        ) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["change_time",b"change_time","failure",b"failure"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["awaits_test",b"awaits_test","change_time",b"change_time","failure",b"failure","service",b"service"]) -> None: ...
+global___Unproven = Unproven
 
 class ListNodesRequest(google.protobuf.message.Message):
     """Lists all nodes."""

@@ -341,6 +341,8 @@ type Command struct {
 	//	*Command_ForgetVerifier
 	//	*Command_NoteIncident
 	//	*Command_NoteSessions
+	//	*Command_NoteBalancer
+	//	*Command_SetUnproven
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -860,6 +862,24 @@ func (x *Command) GetNoteSessions() *NoteSessions {
 	return nil
 }
 
+func (x *Command) GetNoteBalancer() *NoteBalancer {
+	if x != nil {
+		if x, ok := x.Command.(*Command_NoteBalancer); ok {
+			return x.NoteBalancer
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetSetUnproven() *SetUnproven {
+	if x != nil {
+		if x, ok := x.Command.(*Command_SetUnproven); ok {
+			return x.SetUnproven
+		}
+	}
+	return nil
+}
+
 type isCommand_Command interface {
 	isCommand_Command()
 }
@@ -1076,6 +1096,14 @@ type Command_NoteSessions struct {
 	NoteSessions *NoteSessions `protobuf:"bytes,81,opt,name=note_sessions,json=noteSessions,proto3,oneof"`
 }
 
+type Command_NoteBalancer struct {
+	NoteBalancer *NoteBalancer `protobuf:"bytes,90,opt,name=note_balancer,json=noteBalancer,proto3,oneof"`
+}
+
+type Command_SetUnproven struct {
+	SetUnproven *SetUnproven `protobuf:"bytes,91,opt,name=set_unproven,json=setUnproven,proto3,oneof"`
+}
+
 func (*Command_InitCluster) isCommand_Command() {}
 
 func (*Command_PutMember) isCommand_Command() {}
@@ -1182,6 +1210,10 @@ func (*Command_NoteIncident) isCommand_Command() {}
 
 func (*Command_NoteSessions) isCommand_Command() {}
 
+func (*Command_NoteBalancer) isCommand_Command() {}
+
+func (*Command_SetUnproven) isCommand_Command() {}
+
 // ConfirmZone begins the drain_delay of the drains that DNS knows of.
 type ConfirmZone struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1246,6 +1278,8 @@ type ReportRenderer struct {
 	PlainToNodes  bool                   `protobuf:"varint,4,opt,name=plain_to_nodes,json=plainToNodes,proto3" json:"plain_to_nodes,omitempty"`
 	Risks         []*v1.BalancerRisk     `protobuf:"bytes,5,rep,name=risks,proto3" json:"risks,omitempty"`
 	Addresses     []string               `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Ports         []*v1.BalancerPort     `protobuf:"bytes,7,rep,name=ports,proto3" json:"ports,omitempty"`
+	Disabled      []*v1.UnusableServers  `protobuf:"bytes,8,rep,name=disabled,proto3" json:"disabled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1322,6 +1356,144 @@ func (x *ReportRenderer) GetAddresses() []string {
 	return nil
 }
 
+func (x *ReportRenderer) GetPorts() []*v1.BalancerPort {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+func (x *ReportRenderer) GetDisabled() []*v1.UnusableServers {
+	if x != nil {
+		return x.Disabled
+	}
+	return nil
+}
+
+// NoteBalancer stores the leader's test of a balancer whose renderer is silent.
+type NoteBalancer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// That of the renderer's last report. A newer report outranks the test.
+	ReportTime    *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=report_time,json=reportTime,proto3" json:"report_time,omitempty"`
+	Tested        v1.PortState           `protobuf:"varint,3,opt,name=tested,proto3,enum=roster.v1.PortState" json:"tested,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteBalancer) Reset() {
+	*x = NoteBalancer{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteBalancer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteBalancer) ProtoMessage() {}
+
+func (x *NoteBalancer) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteBalancer.ProtoReflect.Descriptor instead.
+func (*NoteBalancer) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *NoteBalancer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NoteBalancer) GetReportTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReportTime
+	}
+	return nil
+}
+
+func (x *NoteBalancer) GetTested() v1.PortState {
+	if x != nil {
+		return x.Tested
+	}
+	return v1.PortState(0)
+}
+
+// SetUnproven replaces Node.unproven, unless the node has changed since the leader
+// read it.
+type SetUnproven struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	NodeIndex     uint64                 `protobuf:"varint,2,opt,name=node_index,json=nodeIndex,proto3" json:"node_index,omitempty"`
+	Unproven      []*v1.Unproven         `protobuf:"bytes,3,rep,name=unproven,proto3" json:"unproven,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetUnproven) Reset() {
+	*x = SetUnproven{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetUnproven) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetUnproven) ProtoMessage() {}
+
+func (x *SetUnproven) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetUnproven.ProtoReflect.Descriptor instead.
+func (*SetUnproven) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SetUnproven) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SetUnproven) GetNodeIndex() uint64 {
+	if x != nil {
+		return x.NodeIndex
+	}
+	return 0
+}
+
+func (x *SetUnproven) GetUnproven() []*v1.Unproven {
+	if x != nil {
+		return x.Unproven
+	}
+	return nil
+}
+
 // ForgetRenderer deletes the report of a renderer.
 type ForgetRenderer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1332,7 +1504,7 @@ type ForgetRenderer struct {
 
 func (x *ForgetRenderer) Reset() {
 	*x = ForgetRenderer{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1516,7 @@ func (x *ForgetRenderer) String() string {
 func (*ForgetRenderer) ProtoMessage() {}
 
 func (x *ForgetRenderer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1529,7 @@ func (x *ForgetRenderer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRenderer.ProtoReflect.Descriptor instead.
 func (*ForgetRenderer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ForgetRenderer) GetName() string {
@@ -1383,7 +1555,7 @@ type ReportVerifier struct {
 
 func (x *ReportVerifier) Reset() {
 	*x = ReportVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1395,7 +1567,7 @@ func (x *ReportVerifier) String() string {
 func (*ReportVerifier) ProtoMessage() {}
 
 func (x *ReportVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1408,7 +1580,7 @@ func (x *ReportVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifier.ProtoReflect.Descriptor instead.
 func (*ReportVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReportVerifier) GetName() string {
@@ -1460,7 +1632,7 @@ type NoteIncident struct {
 
 func (x *NoteIncident) Reset() {
 	*x = NoteIncident{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1472,7 +1644,7 @@ func (x *NoteIncident) String() string {
 func (*NoteIncident) ProtoMessage() {}
 
 func (x *NoteIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1485,7 +1657,7 @@ func (x *NoteIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteIncident.ProtoReflect.Descriptor instead.
 func (*NoteIncident) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NoteIncident) GetIncident() *v1.Incident {
@@ -1529,7 +1701,7 @@ type NoteSessions struct {
 
 func (x *NoteSessions) Reset() {
 	*x = NoteSessions{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1713,7 @@ func (x *NoteSessions) String() string {
 func (*NoteSessions) ProtoMessage() {}
 
 func (x *NoteSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1726,7 @@ func (x *NoteSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteSessions.ProtoReflect.Descriptor instead.
 func (*NoteSessions) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *NoteSessions) GetKind() string {
@@ -1609,7 +1781,7 @@ type ForgetVerifier struct {
 
 func (x *ForgetVerifier) Reset() {
 	*x = ForgetVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1793,7 @@ func (x *ForgetVerifier) String() string {
 func (*ForgetVerifier) ProtoMessage() {}
 
 func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1806,7 @@ func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifier.ProtoReflect.Descriptor instead.
 func (*ForgetVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ForgetVerifier) GetName() string {
@@ -1657,7 +1829,7 @@ type ResizePools struct {
 
 func (x *ResizePools) Reset() {
 	*x = ResizePools{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1841,7 @@ func (x *ResizePools) String() string {
 func (*ResizePools) ProtoMessage() {}
 
 func (x *ResizePools) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1854,7 @@ func (x *ResizePools) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
 func (*ResizePools) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ResizePools) GetBasis() uint64 {
@@ -1709,7 +1881,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1893,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1906,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -1754,7 +1926,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +1938,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +1951,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -1801,7 +1973,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1813,7 +1985,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1998,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -1846,7 +2018,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +2030,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +2043,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -1908,7 +2080,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +2092,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2105,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -2026,7 +2198,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2038,7 +2210,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2051,7 +2223,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -2144,7 +2316,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2328,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2341,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReportNode) GetId() string {
@@ -2241,7 +2413,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2425,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2438,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -2296,7 +2468,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2480,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2493,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -2355,7 +2527,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2539,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2552,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -2434,7 +2606,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2618,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2631,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -2524,7 +2696,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2708,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2721,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CordonNode) GetId() string {
@@ -2604,7 +2776,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2788,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2801,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DrainNode) GetId() string {
@@ -2696,7 +2868,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2880,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2893,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -2763,7 +2935,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2947,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2960,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -2818,7 +2990,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2830,7 +3002,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2843,7 +3015,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RetryNode) GetId() string {
@@ -2884,7 +3056,7 @@ type MoveQueue struct {
 
 func (x *MoveQueue) Reset() {
 	*x = MoveQueue{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2896,7 +3068,7 @@ func (x *MoveQueue) String() string {
 func (*MoveQueue) ProtoMessage() {}
 
 func (x *MoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +3081,7 @@ func (x *MoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
 func (*MoveQueue) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MoveQueue) GetId() string {
@@ -2981,7 +3153,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2993,7 +3165,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3006,7 +3178,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -3043,7 +3215,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3055,7 +3227,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3240,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -3097,7 +3269,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3109,7 +3281,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3122,7 +3294,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -3161,7 +3333,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3345,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3358,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -3224,7 +3396,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3236,7 +3408,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3421,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -3281,7 +3453,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3465,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3478,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -3345,7 +3517,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3529,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3542,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -3414,7 +3586,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3426,7 +3598,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3439,7 +3611,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -3485,7 +3657,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3669,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3682,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -3589,7 +3761,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3601,7 +3773,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3614,7 +3786,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -3642,7 +3814,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3826,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3839,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -3697,7 +3869,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3881,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3894,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -3771,7 +3943,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3783,7 +3955,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3796,7 +3968,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -3821,7 +3993,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +4005,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +4018,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -3882,7 +4054,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +4066,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +4079,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -3956,7 +4128,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3968,7 +4140,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3981,7 +4153,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -4044,7 +4216,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4056,7 +4228,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4069,7 +4241,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -4098,7 +4270,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4110,7 +4282,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4123,7 +4295,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -4162,7 +4334,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4346,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4359,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -4230,7 +4402,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4414,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4427,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4333,7 +4505,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4345,7 +4517,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4358,7 +4530,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -4399,7 +4571,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4411,7 +4583,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4424,7 +4596,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -4469,7 +4641,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +4653,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +4666,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -4539,7 +4711,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4551,7 +4723,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4564,7 +4736,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -4615,7 +4787,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4627,7 +4799,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4640,7 +4812,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -4694,7 +4866,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4878,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4891,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -4754,7 +4926,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4766,7 +4938,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4779,7 +4951,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -4801,7 +4973,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4813,7 +4985,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4826,7 +4998,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -4856,7 +5028,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +5040,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +5053,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -4908,7 +5080,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4920,7 +5092,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4933,7 +5105,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -4960,7 +5132,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4972,7 +5144,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4985,7 +5157,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -5036,7 +5208,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5220,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5233,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -5096,7 +5268,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5108,7 +5280,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5121,7 +5293,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -5140,7 +5312,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5152,7 +5324,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5165,7 +5337,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -5185,7 +5357,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5197,7 +5369,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5210,7 +5382,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -5260,7 +5432,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5272,7 +5444,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5285,7 +5457,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -5329,7 +5501,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5513,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5526,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -5451,7 +5623,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5635,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5648,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -5521,7 +5693,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5533,7 +5705,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5546,7 +5718,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -5595,7 +5767,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5607,7 +5779,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5620,7 +5792,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -5640,7 +5812,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5652,7 +5824,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5665,7 +5837,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -5687,7 +5859,7 @@ type PutUserTable struct {
 
 func (x *PutUserTable) Reset() {
 	*x = PutUserTable{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5699,7 +5871,7 @@ func (x *PutUserTable) String() string {
 func (*PutUserTable) ProtoMessage() {}
 
 func (x *PutUserTable) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5712,7 +5884,7 @@ func (x *PutUserTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
 func (*PutUserTable) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PutUserTable) GetTable() *v1.UserTable {
@@ -5739,7 +5911,7 @@ type ConfirmFenced struct {
 
 func (x *ConfirmFenced) Reset() {
 	*x = ConfirmFenced{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5751,7 +5923,7 @@ func (x *ConfirmFenced) String() string {
 func (*ConfirmFenced) ProtoMessage() {}
 
 func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5764,7 +5936,7 @@ func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
 func (*ConfirmFenced) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ConfirmFenced) GetId() string {
@@ -5799,7 +5971,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xe2\x1d\n" +
+	"generation\"\xeb\x1e\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -5867,18 +6039,32 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0freport_verifier\x18L \x01(\v2\x1f.roster.store.v1.ReportVerifierH\x00R\x0ereportVerifier\x12J\n" +
 	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifier\x12D\n" +
 	"\rnote_incident\x18P \x01(\v2\x1d.roster.store.v1.NoteIncidentH\x00R\fnoteIncident\x12D\n" +
-	"\rnote_sessions\x18Q \x01(\v2\x1d.roster.store.v1.NoteSessionsH\x00R\fnoteSessionsB\t\n" +
+	"\rnote_sessions\x18Q \x01(\v2\x1d.roster.store.v1.NoteSessionsH\x00R\fnoteSessions\x12D\n" +
+	"\rnote_balancer\x18Z \x01(\v2\x1d.roster.store.v1.NoteBalancerH\x00R\fnoteBalancer\x12A\n" +
+	"\fset_unproven\x18[ \x01(\v2\x1c.roster.store.v1.SetUnprovenH\x00R\vsetUnprovenB\t\n" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
-	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xe9\x01\n" +
+	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xd0\x02\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
 	"\bunusable\x18\x03 \x03(\v2\x1a.roster.v1.UnusableServersR\bunusable\x12$\n" +
 	"\x0eplain_to_nodes\x18\x04 \x01(\bR\fplainToNodes\x12-\n" +
 	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
-	"\taddresses\x18\x06 \x03(\tR\taddresses\"$\n" +
+	"\taddresses\x18\x06 \x03(\tR\taddresses\x12-\n" +
+	"\x05ports\x18\a \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
+	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\"\x8d\x01\n" +
+	"\fNoteBalancer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12;\n" +
+	"\vreport_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"reportTime\x12,\n" +
+	"\x06tested\x18\x03 \x01(\x0e2\x14.roster.v1.PortStateR\x06tested\"q\n" +
+	"\vSetUnproven\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
+	"\n" +
+	"node_index\x18\x02 \x01(\x04R\tnodeIndex\x12/\n" +
+	"\bunproven\x18\x03 \x03(\v2\x13.roster.v1.UnprovenR\bunproven\"$\n" +
 	"\x0eForgetRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xee\x01\n" +
 	"\x0eReportVerifier\x12\x12\n" +
@@ -6245,7 +6431,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -6254,244 +6440,256 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Command)(nil),                // 4: roster.store.v1.Command
 	(*ConfirmZone)(nil),            // 5: roster.store.v1.ConfirmZone
 	(*ReportRenderer)(nil),         // 6: roster.store.v1.ReportRenderer
-	(*ForgetRenderer)(nil),         // 7: roster.store.v1.ForgetRenderer
-	(*ReportVerifier)(nil),         // 8: roster.store.v1.ReportVerifier
-	(*NoteIncident)(nil),           // 9: roster.store.v1.NoteIncident
-	(*NoteSessions)(nil),           // 10: roster.store.v1.NoteSessions
-	(*ForgetVerifier)(nil),         // 11: roster.store.v1.ForgetVerifier
-	(*ResizePools)(nil),            // 12: roster.store.v1.ResizePools
-	(*InitCluster)(nil),            // 13: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 14: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 15: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 16: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 17: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 18: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 19: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 20: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 21: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 22: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 23: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 24: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 25: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 26: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 27: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 28: roster.store.v1.RetryNode
-	(*MoveQueue)(nil),              // 29: roster.store.v1.MoveQueue
-	(*ReplaceNode)(nil),            // 30: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 31: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 32: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 33: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 34: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 35: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 36: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 37: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 38: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 39: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 40: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 41: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 42: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 43: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 44: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 45: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 46: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 47: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 48: roster.store.v1.Refusal
-	(*Result)(nil),                 // 49: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 50: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 51: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 52: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 53: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 54: roster.store.v1.Authorities
-	(*Authority)(nil),              // 55: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 56: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 57: roster.store.v1.Token
-	(*CreateToken)(nil),            // 58: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 59: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 60: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 61: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 62: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 63: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 64: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 65: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 66: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 67: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 68: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 69: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 70: roster.store.v1.AbortMaintenance
-	(*PutUserTable)(nil),           // 71: roster.store.v1.PutUserTable
-	(*ConfirmFenced)(nil),          // 72: roster.store.v1.ConfirmFenced
-	nil,                            // 73: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 74: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 75: google.protobuf.Timestamp
-	(*v1.UnusableServers)(nil),     // 76: roster.v1.UnusableServers
-	(*v1.BalancerRisk)(nil),        // 77: roster.v1.BalancerRisk
-	(*v1.VerifyRound)(nil),         // 78: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 79: google.protobuf.Duration
-	(*v1.VerifyMailbox)(nil),       // 80: roster.v1.VerifyMailbox
-	(*v1.Incident)(nil),            // 81: roster.v1.Incident
-	(*v1.Reason)(nil),              // 82: roster.v1.Reason
-	(*v1.PoolSize)(nil),            // 83: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 84: roster.v1.Cluster
-	(*v1.Member)(nil),              // 85: roster.v1.Member
-	(*v1.Topology)(nil),            // 86: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 87: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 88: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 89: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 90: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 91: roster.v1.SafeMode
-	(v1.NodeState)(0),              // 92: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 93: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 94: roster.v1.Approval
-	(*v1.Pause)(nil),               // 95: roster.v1.Pause
-	(*v1.Slot)(nil),                // 96: roster.v1.Slot
-	(*v1.Canary)(nil),              // 97: roster.v1.Canary
-	(*v1.Move)(nil),                // 98: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 99: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 100: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 101: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 102: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 103: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 104: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 105: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 106: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 107: roster.v1.LabelValues
+	(*NoteBalancer)(nil),           // 7: roster.store.v1.NoteBalancer
+	(*SetUnproven)(nil),            // 8: roster.store.v1.SetUnproven
+	(*ForgetRenderer)(nil),         // 9: roster.store.v1.ForgetRenderer
+	(*ReportVerifier)(nil),         // 10: roster.store.v1.ReportVerifier
+	(*NoteIncident)(nil),           // 11: roster.store.v1.NoteIncident
+	(*NoteSessions)(nil),           // 12: roster.store.v1.NoteSessions
+	(*ForgetVerifier)(nil),         // 13: roster.store.v1.ForgetVerifier
+	(*ResizePools)(nil),            // 14: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 15: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 16: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 17: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 18: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 19: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 20: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 21: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 22: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 23: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 24: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 25: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 26: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 27: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 28: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 29: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 30: roster.store.v1.RetryNode
+	(*MoveQueue)(nil),              // 31: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 32: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 33: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 34: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 35: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 36: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 37: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 38: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 39: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 40: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 41: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 42: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 43: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 44: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 45: roster.store.v1.NoteAccess
+	(*RemoveNode)(nil),             // 46: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 47: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 48: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 49: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 50: roster.store.v1.Refusal
+	(*Result)(nil),                 // 51: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 52: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 53: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 54: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 55: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 56: roster.store.v1.Authorities
+	(*Authority)(nil),              // 57: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 58: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 59: roster.store.v1.Token
+	(*CreateToken)(nil),            // 60: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 61: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 62: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 63: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 64: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 65: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 66: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 67: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 68: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 69: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 70: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 71: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 72: roster.store.v1.AbortMaintenance
+	(*PutUserTable)(nil),           // 73: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 74: roster.store.v1.ConfirmFenced
+	nil,                            // 75: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 76: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 77: google.protobuf.Timestamp
+	(*v1.UnusableServers)(nil),     // 78: roster.v1.UnusableServers
+	(*v1.BalancerRisk)(nil),        // 79: roster.v1.BalancerRisk
+	(*v1.BalancerPort)(nil),        // 80: roster.v1.BalancerPort
+	(v1.PortState)(0),              // 81: roster.v1.PortState
+	(*v1.Unproven)(nil),            // 82: roster.v1.Unproven
+	(*v1.VerifyRound)(nil),         // 83: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 84: google.protobuf.Duration
+	(*v1.VerifyMailbox)(nil),       // 85: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 86: roster.v1.Incident
+	(*v1.Reason)(nil),              // 87: roster.v1.Reason
+	(*v1.PoolSize)(nil),            // 88: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 89: roster.v1.Cluster
+	(*v1.Member)(nil),              // 90: roster.v1.Member
+	(*v1.Topology)(nil),            // 91: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 92: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 93: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 94: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 95: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 96: roster.v1.SafeMode
+	(v1.NodeState)(0),              // 97: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 98: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 99: roster.v1.Approval
+	(*v1.Pause)(nil),               // 100: roster.v1.Pause
+	(*v1.Slot)(nil),                // 101: roster.v1.Slot
+	(*v1.Canary)(nil),              // 102: roster.v1.Canary
+	(*v1.Move)(nil),                // 103: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 104: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 105: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 106: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 107: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 108: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 109: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 110: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 111: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 112: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	75,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	77,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	13,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	14,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	16,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	17,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	18,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	19,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	20,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	23,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	24,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	44,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	45,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	25,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	26,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	27,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	30,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	31,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	32,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	33,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	34,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	35,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	36,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	37,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	39,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	40,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	41,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	15,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	28,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	12,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	64,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	65,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	66,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	68,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	69,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	70,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	56,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	58,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	59,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	60,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	61,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	62,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	42,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	63,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	43,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	29,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	15,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	16,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	18,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	19,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	20,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	21,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	22,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	25,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	26,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	46,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	47,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	27,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	28,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	29,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	32,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	33,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	34,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	35,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	36,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	37,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	38,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	39,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	41,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	42,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	43,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	17,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	30,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	14,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	66,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	67,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	68,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	70,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	71,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	72,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	58,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	60,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	61,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	62,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	63,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	64,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	44,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	65,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	45,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	31,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
 	6,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
-	7,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
+	9,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
 	5,   // 50: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	71,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
-	72,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
-	8,   // 53: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
-	11,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
-	9,   // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
-	10,  // 56: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
-	76,  // 57: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	77,  // 58: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
-	78,  // 59: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	79,  // 60: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	79,  // 61: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	80,  // 62: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	81,  // 63: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	82,  // 64: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
-	83,  // 65: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	84,  // 66: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	85,  // 67: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	86,  // 68: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	87,  // 69: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	88,  // 70: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	89,  // 71: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	90,  // 72: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	22,  // 73: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	21,  // 74: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	91,  // 75: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	82,  // 76: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	92,  // 77: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	82,  // 78: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	73,  // 79: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	75,  // 80: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	79,  // 81: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	93,  // 82: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	79,  // 83: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	75,  // 84: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	79,  // 85: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	94,  // 86: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	82,  // 87: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	82,  // 88: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	95,  // 89: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	96,  // 90: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	97,  // 91: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	75,  // 92: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	82,  // 93: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	46,  // 94: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	47,  // 95: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	51,  // 96: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	47,  // 97: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	98,  // 98: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	92,  // 99: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	82,  // 100: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	48,  // 101: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	50,  // 102: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	82,  // 103: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	74,  // 104: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	49,  // 105: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	75,  // 106: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	55,  // 107: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	79,  // 108: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	75,  // 109: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	54,  // 110: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	99,  // 111: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	57,  // 112: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	79,  // 113: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	100, // 114: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	82,  // 115: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	101, // 116: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	102, // 117: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	103, // 118: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	104, // 119: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	104, // 120: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	75,  // 121: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	75,  // 122: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	82,  // 123: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	82,  // 124: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	67,  // 125: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	29,  // 126: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	105, // 127: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	106, // 128: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	107, // 129: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	130, // [130:130] is the sub-list for method output_type
-	130, // [130:130] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	73,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	74,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	10,  // 53: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
+	13,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
+	11,  // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
+	12,  // 56: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
+	7,   // 57: roster.store.v1.Command.note_balancer:type_name -> roster.store.v1.NoteBalancer
+	8,   // 58: roster.store.v1.Command.set_unproven:type_name -> roster.store.v1.SetUnproven
+	78,  // 59: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
+	79,  // 60: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
+	80,  // 61: roster.store.v1.ReportRenderer.ports:type_name -> roster.v1.BalancerPort
+	78,  // 62: roster.store.v1.ReportRenderer.disabled:type_name -> roster.v1.UnusableServers
+	77,  // 63: roster.store.v1.NoteBalancer.report_time:type_name -> google.protobuf.Timestamp
+	81,  // 64: roster.store.v1.NoteBalancer.tested:type_name -> roster.v1.PortState
+	82,  // 65: roster.store.v1.SetUnproven.unproven:type_name -> roster.v1.Unproven
+	83,  // 66: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	84,  // 67: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	84,  // 68: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	85,  // 69: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	86,  // 70: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	87,  // 71: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
+	88,  // 72: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	89,  // 73: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	90,  // 74: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	91,  // 75: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	92,  // 76: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	93,  // 77: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	94,  // 78: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	95,  // 79: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	24,  // 80: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	23,  // 81: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	96,  // 82: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	87,  // 83: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	97,  // 84: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	87,  // 85: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	75,  // 86: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	77,  // 87: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	84,  // 88: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	98,  // 89: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	84,  // 90: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	77,  // 91: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	84,  // 92: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	99,  // 93: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	87,  // 94: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	87,  // 95: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	100, // 96: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	101, // 97: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	102, // 98: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	77,  // 99: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	87,  // 100: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	48,  // 101: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	49,  // 102: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	53,  // 103: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	49,  // 104: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	103, // 105: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	97,  // 106: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	87,  // 107: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	50,  // 108: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	52,  // 109: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	87,  // 110: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	76,  // 111: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	51,  // 112: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	77,  // 113: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	57,  // 114: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	84,  // 115: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	77,  // 116: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	56,  // 117: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	104, // 118: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	59,  // 119: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	84,  // 120: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	105, // 121: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	87,  // 122: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	106, // 123: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	107, // 124: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	108, // 125: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	109, // 126: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	109, // 127: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	77,  // 128: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	77,  // 129: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	87,  // 130: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	87,  // 131: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	69,  // 132: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	31,  // 133: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	110, // 134: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	111, // 135: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	112, // 136: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	137, // [137:137] is the sub-list for method output_type
+	137, // [137:137] is the sub-list for method input_type
+	137, // [137:137] is the sub-list for extension type_name
+	137, // [137:137] is the sub-list for extension extendee
+	0,   // [0:137] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -6553,23 +6751,25 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_ForgetVerifier)(nil),
 		(*Command_NoteIncident)(nil),
 		(*Command_NoteSessions)(nil),
+		(*Command_NoteBalancer)(nil),
+		(*Command_SetUnproven)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[17].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[23].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[24].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[25].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[26].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[27].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[28].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[29].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[30].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[44].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[32].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[46].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
