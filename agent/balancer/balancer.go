@@ -100,6 +100,8 @@ func reply(from io.Reader, ask func(string) Answer) string {
 	switch words := strings.Fields(line); {
 	case len(words) == 1: // also without the end of the line, when the time is over
 		return agentCheck(ask(words[0]))
+	case len(words) == 2 && words[1] == "weight":
+		return weightCheck(ask(words[0]))
 	case err != nil:
 		return ""
 	}
@@ -129,6 +131,18 @@ func agentCheck(a Answer) string {
 		return "down #not served now\n"
 	}
 	return "down #this node has no such service\n"
+}
+
+// weightCheck is like agentCheck, but drains with the weight 0. The words `ready` and `drain` would each cancel an
+// operator's `disable server`.
+func weightCheck(a Answer) string {
+	switch a.State {
+	case Ready:
+		return fmt.Sprintf("up %d%%\n", a.Weight)
+	case Drain:
+		return "up 0%\n"
+	}
+	return agentCheck(a)
 }
 
 func httpAnswer(method string, status int, text string) string {

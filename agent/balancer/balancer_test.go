@@ -56,6 +56,7 @@ func TestHTTPAnswers(t *testing.T) {
 func TestOtherAddressesAndSilentClientsGetNothing(t *testing.T) {
 	t.Parallel() // it waits for the time limit
 	for _, c := range []struct{ allow, request, want string }{
+		{"127.0.0.0/8", "imap weight\n", "up 40%\n"},
 		{"127.0.0.0/8", "imap\n", "up ready 40%\n"}, {"127.0.0.0/8", "", ""}, {"192.0.2.0/24", "imap\n", ""},
 	} {
 		conn, err := net.Dial("tcp", serve(t, c.allow, fixed))

@@ -33,9 +33,15 @@ type renderer struct {
 	keeper             render.Keeper
 	reporter           render.Reporter
 	unusable           render.Unusable
+	disabled           render.Disabled
+	ownPorts           render.Ports
 	format             render.Format
 	// latest is the file that a watch rendered last.
 	latest atomic.Pointer[render.File]
+	// outcome is that of the last rendering. It is nil while no member answers.
+	outcome atomic.Pointer[render.Seen]
+	// again makes a watch render the file at once.
+	again chan struct{}
 }
 
 func newEndpointRender(sh *shell) *cobra.Command {
@@ -45,7 +51,7 @@ func newEndpointRender(sh *shell) *cobra.Command {
 
 // newRenderer returns a renderer, and the command that sets its flags.
 func newRenderer(sh *shell) (*renderer, *cobra.Command) {
-	r := &renderer{sh: sh, options: render.Options{Host: render.ThisHost()}}
+	r := &renderer{sh: sh, options: render.Options{Host: render.ThisHost()}, again: make(chan struct{}, 1)}
 	cmd := &cobra.Command{
 		Use:   "render (--format FORMAT | --template FILE)",
 		Short: "Write the config of a load balancer, or DNS records",
@@ -178,6 +184,7 @@ func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)
 // once prints or installs the file.
 func (r *renderer) once(ctx context.Context, link *connect.Link, _ []string) error {
 	r.options.Once = true
+	r.askForDisabled(ctx)
 	file, err := r.chosen().Render(ctx, link)
 	if err != nil {
 		return err
@@ -214,6 +221,7 @@ func (r *renderer) chosen() render.Renderer {
 	}
 	return render.Renderer{
 		Format: r.format, Options: options, Path: r.keeper.Target.Path, Trials: &r.trials,
+		Disabled: &r.disabled, Again: r.again,
 		Stale: r.stale, Limit: r.sh.connect.Call,
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"roster/client"
 	"roster/cmd/internal/connect"
 	"roster/internal/render"
-	"roster/proto/pause"
 )
 
 // reconnectEvery is how long a link is used. A new link renews the certificate if that is due.
@@ -27,6 +26,7 @@ func (r *renderer) keepCurrent(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
+	r.askForDisabled(ctx)
 	running.Go(func() { r.watchServers(ctx, log.Logger) })
 	r.sh.connect.RunAsService(log.Logger)
 	for ctx.Err() == nil {
@@ -43,7 +43,10 @@ func (r *renderer) keepCurrent(ctx context.Context) error {
 // follow keeps the file current for reconnectEvery.
 func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLog) {
 	limited, cancel := context.WithTimeout(ctx, reconnectEvery)
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
 	defer cancel()
+	reporting.Go(func() { r.keepReporting(limited, link, log.Logger) })
 	r.chosen().Watch(limited, link, func(file render.File, err error) {
 		var result render.Result
 		if err == nil {
@@ -58,40 +61,11 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 		}
 		log.result(file.Notes, result, err)
 		if _, fromMember := status.FromError(err); err == nil || !fromMember && !isUnanswered(err) {
-			call, cancel := r.sh.connect.Call(ctx)
-			defer cancel()
-			log.report(r.reporter.Report(call, link, file, err, r.unusable.Servers(file)))
+			r.outcome.Store(&render.Seen{File: file, Failure: err})
+		} else {
+			r.outcome.Store(nil)
 		}
 	})
-}
-
-// watchServers notes which servers HAProxy cannot use, and keeps its clients away from silent hosts,
-// until ctx ends. It needs no member.
-func (r *renderer) watchServers(ctx context.Context, log *slog.Logger) {
-	const failedLooks = 20 // a start or a reload of HAProxy takes less time
-	var silence render.Silence
-	var weights render.AgentWeights
-	failed := 0
-	for pause.For(ctx, render.LookEvery) {
-		file := r.latest.Load()
-		if file == nil {
-			continue
-		}
-		servers, err := file.Servers(ctx)
-		if err == nil {
-			r.unusable.Observe(*file, servers, time.Now())
-		}
-		ended, refused := silence.Act(ctx, *file, servers)
-		err = errors.Join(err, refused, weights.Act(ctx, *file, servers))
-		if failed++; err == nil {
-			failed = 0
-		} else if failed == failedLooks {
-			log.Warn("cannot keep clients away from nodes that do not answer", "error", err)
-		}
-		for _, server := range ended {
-			log.Warn("ended the sessions on a node that does not answer", "node", server.Name, "backend", server.Backend, "sessions", server.Sessions)
-		}
-	}
 }
 
 // renderLog logs each note and each failure once.
@@ -100,8 +74,6 @@ type renderLog struct {
 	notes   []render.Note
 	failure string
 	begun   bool
-	// unreported is true while reports fail.
-	unreported bool
 	// unrestored is true while a fallback cannot be installed.
 	unrestored bool
 }
@@ -113,13 +85,6 @@ func (l *renderLog) fallback(result render.Result, err error) {
 		l.Error("cannot restore the normal weights; trying again", "error", err)
 	}
 	l.unrestored = err != nil
-}
-
-func (l *renderLog) report(err error) {
-	if err != nil && !l.unreported {
-		l.Warn("status does not know of this renderer; trying again", "error", err)
-	}
-	l.unreported = err != nil
 }
 
 func (l *renderLog) result(notes []render.Note, result render.Result, err error) {

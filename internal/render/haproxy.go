@@ -44,7 +44,7 @@ func rareCheck(b *Backend) time.Duration {
 func (f *File) addSocket(c *Config) {
 	f.socket = statsocket.Socket(c.Socket)
 	f.ready, f.lasting = readyServers(c), lastingWeights(c)
-	f.version = fmt.Sprintf("roster:%.6x", sha256.Sum256(f.Text))
+	f.version = fmt.Sprintf("roster:%.6x", sha256.Sum256(withoutMarks(f.Text)))
 	f.Text = fmt.Appendf(f.Text, "\n# This name tells Roster which file HAProxy runs.\nbackend %s from roster\n", f.version)
 	for _, b := range c.Backends {
 		f.checked = append(f.checked, b.Name)

@@ -30,6 +30,8 @@ type Host struct {
 	LookUp func(name string) (_ []netip.Addr, isUnknown bool)
 	// Addresses are those from which the host may reach other hosts.
 	Addresses []netip.Addr
+	// Source returns the address from which the host connects to an address, or "". It may be nil.
+	Source func(address string) string
 	// HasIPv6 is true if a program can listen for IPv6 clients.
 	HasIPv6 bool
 	// NginxVersion returns what `nginx -v` prints, or "". It may be nil.
@@ -49,11 +51,22 @@ func ThisHost() Host {
 	}}
 	h.NginxVersion = sync.OnceValue(askNginx)
 	withIPv6, _ := os.ReadFile("/proc/net/if_inet6") // a kernel without IPv6 lacks this file
-	h.Addresses, h.HasIPv6 = thishost.Addresses(), len(withIPv6) > 0
+	h.Addresses, h.HasIPv6, h.Source = thishost.Addresses(), len(withIPv6) > 0, sourceFor
 	if i := slices.IndexFunc(caFiles, func(path string) bool { _, err := os.Stat(path); return err == nil }); i >= 0 {
 		h.CAFile = caFiles[i]
 	}
 	return h
+}
+
+// sourceFor asks the kernel for the route to an address. That sends no packet.
+func sourceFor(address string) string {
+	conn, err := net.DialTimeout("udp", address, lookupWithin)
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = conn.Close() }()
+	host, _, _ := net.SplitHostPort(conn.LocalAddr().String()) // it has a port
+	return host
 }
 
 // lookUpNames returns the addresses of the endpoints' names, and the names that have none. If no endpoint has one,

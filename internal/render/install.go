@@ -61,7 +61,7 @@ func (t Target) Install(ctx context.Context, text []byte) (done Installed, err e
 		if done.Copy, err = t.replace(ctx, path, owed, old, text); err != nil {
 			return done, err
 		}
-		done.Changed = true
+		done.Changed = needsReload(old, text)
 	}
 	if _, err := os.Stat(owed); t.Reload == "" || errors.Is(err, fs.ErrNotExist) {
 		return done, nil
@@ -78,6 +78,11 @@ func (t Target) reload(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrReload, err)
 	}
 	return nil
+}
+
+// needsReload reports whether a new text has anything that the program does not know yet.
+func needsReload(old, text []byte) bool {
+	return old == nil || !bytes.Equal(withoutMarks(old), withoutMarks(text))
 }
 
 // replace checks text and makes it the file. It returns the path of a copy that it made.
@@ -108,7 +113,7 @@ func (t Target) replace(ctx context.Context, path, owed string, old, text []byte
 			return "", fmt.Errorf("keep a copy of %s: %w", path, err)
 		}
 	}
-	if t.Reload != "" {
+	if t.Reload != "" && needsReload(old, text) {
 		err = os.WriteFile(owed, nil, 0o600)
 	}
 	switch {

@@ -57,6 +57,8 @@ type Options struct {
 	lastPorts map[string]uint16
 	// headerless has the names of the backends to which an operator's template sends no PROXY header.
 	headerless map[string]bool
+	// disabled has the servers that an operator has disabled in HAProxy.
+	disabled map[route]bool
 	// outcomes has the results of Renderer.Trials, by address. It is nil if nothing is tried.
 	outcomes map[string]outcome
 }
@@ -73,6 +75,8 @@ type File struct {
 
 	// addresses are those from which the balancer reaches the nodes, if the file decides which ports it uses.
 	addresses []netip.Addr
+	// ports is set together with addresses.
+	ports []offeredPort
 	// attempts are as in Config. A format also returns them beside an error.
 	attempts []attempt
 	// pins and bundles have the files in pinFolder that the text needs.
@@ -155,12 +159,13 @@ func Named(name string) Format { return formats[name] }
 var builtInFuncs = template.FuncMap{
 	"rareCheck": rareCheck, "challenges": challengesOf, "holders": holdersOf,
 	"isWeb": isWeb, "pathPattern": pathPattern, "serverIDs": serverIDs, "hashedServers": hashedServers,
-	"verification": verificationOf, "nodeNames": nodeNamesOf, "isChallenge": isChallenge,
+	"verification": verificationOf, "nodeNames": nodeNamesOf, "isChallenge": isChallenge, "agentRequest": agentRequest,
 }
 
 func builtIn(file string, can abilities) Format {
 	return func(in *v1.Traffic, o Options) (File, error) {
-		t, err := newTemplate(file).Funcs(builtInFuncs).ParseFS(templates, file)
+		isDisabled := func(b *Backend, s Server) bool { return o.disabled[route{b.Name, s.Node}] }
+		t, err := newTemplate(file).Funcs(builtInFuncs).Funcs(template.FuncMap{"isDisabled": isDisabled}).ParseFS(templates, file)
 		if err != nil {
 			return File{}, fmt.Errorf("built-in template: %w", err)
 		}
@@ -171,6 +176,7 @@ func builtIn(file string, can abilities) Format {
 			return File{attempts: config.attempts}, err
 		}
 		result := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts, addresses: config.ownAddresses(o)}
+		result.ports = config.offeredPorts(o)
 		result.pins, result.bundles, result.pinFolder = config.pins(), config.bundles(), o.PinFolder
 		if can.hasSocket && o.Socket != "" {
 			result.addSocket(config)
@@ -231,7 +237,7 @@ func ownFile(t *template.Template, in *v1.Traffic, o Options) (File, error) {
 func fileOfTemplate(t *template.Template, config *Config, text []byte, o Options) File {
 	file := File{Text: text, Notes: config.Notes, Risks: config.risks, attempts: config.attempts}
 	if writesPorts(t, config, config.Backends...) {
-		file.addresses = config.ownAddresses(o)
+		file.addresses, file.ports = config.ownAddresses(o), config.offeredPorts(o)
 	}
 	return file
 }

@@ -28,6 +28,9 @@ type Renderer struct {
 	Path string
 	// Trials is nil if the renderer must not connect to the nodes.
 	Trials *Trials
+	// Disabled may be nil. Again may be nil too; an element makes a watch render the file again.
+	Disabled *Disabled
+	Again    <-chan struct{}
 	// Stale lets any member answer from its own state.
 	Stale bool
 	// Limit returns the context for one call.
@@ -60,6 +63,9 @@ func (r *Renderer) readLast() {
 
 // fileOf returns the file after the trials that it depends on.
 func (r Renderer) fileOf(ctx context.Context, traffic *v1.Traffic) (File, error) {
+	if r.Options.Socket != "" { // nothing else would tell when a server is enabled again
+		r.Options.disabled = r.Disabled.current(r.Options.Last)
+	}
 	if r.Trials == nil {
 		return r.Format(traffic, r.Options)
 	}
@@ -105,6 +111,7 @@ func (r Renderer) Watch(ctx context.Context, conn grpc.ClientConnInterface, hand
 		pause.For(ctx, rest)
 		select {
 		case <-changed:
+		case <-r.Again:
 		case <-time.After(renderEvery):
 		case <-ctx.Done():
 		}

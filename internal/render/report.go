@@ -1,9 +1,11 @@
 package render
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,48 +28,74 @@ const (
 	mostAddresses = 64
 )
 
-// Reporter tells the members whether a balancer runs the current file, and which servers it cannot use.
+// Reporter tells the members how a balancer is.
 type Reporter struct {
 	// Name is the balancer's name. Without one, nothing is reported.
 	Name string
 
-	sent   time.Time
-	failed bool
-	risks  []*v1.BalancerRisk
-	// addresses are those of the last file that the balancer has taken.
-	addresses []string
-	// unusable has the services and nodes of the last report. Another error alone is not news.
-	unusable []string
+	// last is the last report that the members have taken. It was made at worded, and last repeated at sent.
+	last         *v1.ReportRendererRequest
+	worded, sent time.Time
+	// interval is 0 unless the members have asked for more frequent reports.
+	interval time.Duration
 }
 
-// Report sends the result of one rendering, if it is news or a report is due.
-func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, file File, failure error, unusable []*v1.UnusableServers) error {
-	failed, names := failure != nil, namesOf(unusable)
-	risks := storable(file.Risks)
-	if file.Text == nil { // the balancer still runs the last file
-		risks = r.risks
-	}
-	addresses := r.addresses
-	if !failed { // otherwise the balancer may still run the operator's own config
-		addresses = slice.Map(file.addresses[:min(len(file.addresses), mostAddresses)], netip.Addr.String)
-	}
-	sameRisks := slices.EqualFunc(risks, r.risks, func(a, b *v1.BalancerRisk) bool { return proto.Equal(a, b) })
-	isNews := failed != r.failed || !sameRisks || !slices.Equal(names, r.unusable) || !slices.Equal(addresses, r.addresses)
-	isDue := isNews || time.Since(r.sent) >= ReportEvery
-	if r.Name == "" || !isDue {
+// Seen is what a renderer knows about its balancer.
+type Seen struct {
+	// File and Failure are the result of the last rendering and installation.
+	File               File
+	Failure            error
+	Unusable, Disabled []*v1.UnusableServers
+	Ports              []*v1.BalancerPort
+}
+
+// Report sends what a renderer has seen, if that is news or a report is due.
+func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, seen Seen) error {
+	if r.Name == "" {
 		return nil
 	}
+	request := r.requestFor(seen)
+	if r.last != nil && proto.Equal(withoutErrors(request), withoutErrors(r.last)) {
+		if time.Since(r.sent) < cmp.Or(r.interval, ReportEvery) {
+			return nil
+		}
+		if time.Since(r.worded) < ReportEvery { // another text of an error alone is no news
+			request = r.last
+		}
+	}
+	answer, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
+	if err != nil {
+		return err
+	}
+	if request != r.last {
+		r.last, r.worded = request, time.Now()
+	}
+	r.sent, r.interval = time.Now(), answer.GetInterval().AsDuration()
+	return nil
+}
+
+func (r *Reporter) requestFor(seen Seen) *v1.ReportRendererRequest {
 	request := &v1.ReportRendererRequest{
-		Name: r.Name, Unusable: unusable, Risks: risks, PlainToNodes: slices.ContainsFunc(risks, passesPlainPasswords), Addresses: addresses,
+		Name: r.Name, Unusable: seen.Unusable, Disabled: seen.Disabled, Ports: seen.Ports, Risks: r.last.GetRisks(), Addresses: r.last.GetAddresses(),
 	}
-	if failed {
-		request.Failure = oneLine(failure.Error())
+	if seen.File.Text != nil { // otherwise the balancer still runs the last file
+		request.Risks = storable(seen.File.Risks)
 	}
-	_, err := v1.NewBackendServiceClient(conn).ReportRenderer(ctx, request)
-	if err == nil {
-		r.sent, r.failed, r.risks, r.unusable, r.addresses = time.Now(), failed, risks, names, addresses
+	request.PlainToNodes = slices.ContainsFunc(request.GetRisks(), passesPlainPasswords)
+	if seen.Failure != nil {
+		request.Failure = oneLine(seen.Failure.Error())
+		return request // the balancer may still run the operator's own config
 	}
-	return err
+	request.Addresses = slice.Map(seen.File.addresses[:min(len(seen.File.addresses), mostAddresses)], netip.Addr.String)
+	return request
+}
+
+// withoutErrors returns a report that says what fails, but not how.
+func withoutErrors(report *v1.ReportRendererRequest) *v1.ReportRendererRequest {
+	names := namesOf(report.GetUnusable())
+	report = proto.CloneOf(report)
+	report.Failure, report.Unusable = strconv.FormatBool(report.GetFailure() != ""), []*v1.UnusableServers{{Nodes: names}}
+	return report
 }
 
 func passesPlainPasswords(r *v1.BalancerRisk) bool {

@@ -40,7 +40,7 @@ func TestMembersLearnAtOnceWhetherPasswordsGoWithoutTLS(t *testing.T) {
 	r, member := Reporter{Name: "lb"}, new(reportSink)
 	plain := File{Text: []byte("a"), Risks: []*v1.BalancerRisk{{Kind: v1.RiskKind_RISK_KIND_PLAIN_PASSWORDS}}}
 	for _, file := range []File{plain, {}, {Text: []byte("b")}} {
-		if err := r.Report(t.Context(), member, file, nil, nil); err != nil {
+		if err := r.Report(t.Context(), member, Seen{File: file}); err != nil {
 			t.Fatal(err)
 		}
 	}

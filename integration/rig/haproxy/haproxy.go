@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"text/template"
@@ -73,8 +74,12 @@ func Frequent(greeting string) []string {
 type Proxy struct {
 	t      testing.TB
 	socket statsocket.Socket
-	// reloads has the checksum of the config at each reload.
-	reloads string
+	// reload is the renderer's command. The file reloads has the checksum of the config at each reload.
+	reload, reloads string
+	// dir and arguments are those of its last start. stop ends that process.
+	dir       string
+	arguments []string
+	stop      func()
 }
 
 var config = template.Must(template.New("").Parse(`global
@@ -153,8 +158,10 @@ func (p *Proxy) run(dir string, arguments ...string) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	p.dir, p.arguments, p.stop = dir, arguments, sync.OnceFunc(func() { terminate(cmd) })
+	stop := p.stop
 	t.Cleanup(func() {
-		terminate(cmd)
+		stop()
 		_ = log.Close()
 		if t.Failed() {
 			t.Logf("HAProxy: %s", tail(log.Name()))
@@ -166,6 +173,12 @@ func (p *Proxy) run(dir string, arguments ...string) {
 		}
 		return nil
 	})
+}
+
+// Stop ends HAProxy, and returns a function that starts it again.
+func (p *Proxy) Stop() (start func()) {
+	p.stop()
+	return func() { p.run(p.dir, p.arguments...) }
 }
 
 func tail(file string) string {
@@ -240,6 +253,21 @@ func (p *Proxy) Sends(service string, servers ...string) error {
 	up, err := p.up(service)
 	if err == nil && !slices.Equal(up, slices.Sorted(slices.Values(servers))) {
 		err = fmt.Errorf("it sends them to %v", up)
+	}
+	return err
+}
+
+// Disables returns an error unless exactly these servers of a backend are disabled.
+func (p *Proxy) Disables(backend string, servers ...string) error {
+	all, err := p.socket.Servers(p.t.Context())
+	var disabled []string
+	for _, s := range all {
+		if s.Backend == backend && s.Disabled {
+			disabled = append(disabled, s.Name)
+		}
+	}
+	if err == nil && !slices.Equal(disabled, servers) {
+		err = fmt.Errorf("%s has the disabled servers %v", backend, disabled)
 	}
 	return err
 }

@@ -3,7 +3,9 @@ package haproxy
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -47,6 +49,7 @@ func Follow[Process any](t testing.TB, start func(name string, args ...string) P
 		edit += "\n/^global/a stats socket " + string(p.socket) + " level admin"
 	}
 	reload := fmt.Sprintf("sed '%s' %s >%s && if [ -e %[4]s ]; then kill -USR2 $(cat %[4]s); fi && cksum <%[2]s >>%[5]s", edit, rendered, used, pid, p.reloads)
+	p.reload = reload
 	start("render-"+filepath.Base(dir), append([]string{
 		"endpoint", "render", "--format", "haproxy", "--out", rendered, "--watch", "--check", "haproxy -c -f {file}", "--reload", reload,
 		"--socket", string(p.socket),
@@ -57,6 +60,20 @@ func Follow[Process any](t testing.TB, start func(name string, args ...string) P
 	})
 	p.run(dir, "-W", "-p", pid, "-f", used)
 	return p
+}
+
+// ReloadByHand reloads HAProxy as another program would, such as the hook of a certificate's renewal.
+func (p *Proxy) ReloadByHand() {
+	p.t.Helper()
+	info := func() string {
+		text, _ := p.socket.Ask(p.t.Context(), "show info") // it does not answer for a moment
+		return regexp.MustCompile(`(?m)^Pid: \d+`).FindString(text)
+	}
+	before := info()
+	if out, err := exec.Command("sh", "-c", p.reload).CombinedOutput(); err != nil {
+		p.t.Fatalf("%v: %s", err, out)
+	}
+	await.True(p.t, patience, "a new worker runs", func() bool { return !slices.Contains([]string{"", before}, info()) })
 }
 
 // Reloads returns how often the config has changed since Follow.

@@ -27,6 +27,8 @@ type Server struct {
 	Backend, Name string
 	// Up is true if it gets new clients. Failed is true if its last health check failed.
 	Up, Failed bool
+	// Disabled is true if an operator has disabled it.
+	Disabled bool
 	// Unchecked is true if it is up only because its first check has not ended.
 	Unchecked bool
 	// Fault is HAProxy's own text for why it cannot use the server. It is empty if HAProxy can, and if
@@ -77,6 +79,15 @@ func (s Socket) SetWeight(ctx context.Context, backend, server string, weight in
 	return s.order(ctx, fmt.Sprintf("set server %s/%s weight %d", backend, server, weight))
 }
 
+// SetDisabled disables or enables a server, as an operator would.
+func (s Socket) SetDisabled(ctx context.Context, backend, server string, disabled bool) error {
+	verb := "enable"
+	if disabled {
+		verb = "disable"
+	}
+	return s.order(ctx, verb+" server "+backend+"/"+server)
+}
+
 // order sends a command that has no output.
 func (s Socket) order(ctx context.Context, command string) error {
 	answer, err := s.Ask(ctx, command)
@@ -120,7 +131,7 @@ func parseServer(header, row []string) Server {
 		Backend: row[0], Name: text("svname"), Sessions: number("scur"), Up: strings.HasPrefix(text("status"), "UP"),
 		Failed: strings.HasPrefix(check, "L") && !strings.Contains(check, "OK"),
 	}
-	s.Unchecked = s.Up && check == "INI"
+	s.Unchecked, s.Disabled = s.Up && check == "INI", text("status") == "MAINT"
 	s.Fault, s.Weight = faultOf(s, text), number("weight")
 	s.AgentLost = slices.Contains([]string{"SOCKERR", "L4CON", "L4TOUT", "L7TOUT"}, text("agent_status"))
 	if strings.HasSuffix(text("agent_status"), "TOUT") {
