@@ -2,6 +2,7 @@ package explain
 
 import (
 	"slices"
+	"strconv"
 
 	"roster/internal/slice"
 	"roster/proto/english"
@@ -42,6 +43,18 @@ func WorstEffect(all ...*v1.Reason) (worst *v1.Reason) {
 		}
 	}
 	return worst
+}
+
+// Share returns the percent of users that an effect names, or 0.
+func Share(effect *v1.Reason) int {
+	percent, _ := strconv.Atoi(effect.GetArgs()["percent"]) // most effects have none
+	return percent
+}
+
+// SameHarm reports whether two effects have one code, and hit about the same share of the users.
+func SameHarm(a, b *v1.Reason) bool {
+	const leastDifference = 10
+	return a.GetCode() == b.GetCode() && max(Share(a)-Share(b), Share(b)-Share(a)) < leastDifference
 }
 
 // FailsClients reports whether an effect says that clients fail, or that some may.

@@ -156,6 +156,9 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 			words = "maybe " + words
 		}
 	}
+	if effect.GetArgs()["balancers"] != "" {
+		words = "moved to another balancer"
+	}
 	if isHarmless(effect) {
 		return words
 	}
@@ -204,7 +207,7 @@ func otherEffects(i *v1.Incident) (texts []string) {
 // effect itself. Otherwise it is empty.
 func lesserLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
 	isLesser := func(p *v1.IncidentPeriod) bool {
-		return explain.FailsClients(p.GetEffect()) && p.GetEffect().GetCode() != i.GetEffect().GetCode()
+		return explain.FailsClients(p.GetEffect()) && !explain.SameHarm(p.GetEffect(), i.GetEffect())
 	}
 	lesser, _ := sumOfLengths(slice.Filter(i.GetPeriods(), isLesser), now)
 	if worst, _ := sumOfLengths(worstPeriods(i), now); lesser <= worst {
@@ -214,7 +217,7 @@ func lesserLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
 }
 
 func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {
-	return slice.Filter(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return p.GetEffect().GetCode() == i.GetEffect().GetCode() })
+	return slice.Filter(i.GetPeriods(), func(p *v1.IncidentPeriod) bool { return explain.SameHarm(p.GetEffect(), i.GetEffect()) })
 }
 
 // worstLasted returns how long the worst effect lasted in all.

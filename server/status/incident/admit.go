@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/explain"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -95,10 +96,22 @@ func (t *Tracker) withTheSameNodes(earlier map[string][]*tracked) map[*tracked]b
 		if len(i.GetNodes()) == 0 {
 			again[i] = shared[i] == failing // a lost host is not the return of its member's fault
 		} else {
-			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing)
+			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing) && t.repeatsMainCause(i)
 		}
 	}
 	return again
+}
+
+// repeatsMainCause reports whether the main cause of an incident is true again for all its nodes. Otherwise an incident
+// that began again would name a fault that is not there.
+func (t *Tracker) repeatsMainCause(i *tracked) bool {
+	if i.GetEndTime() == nil {
+		return true
+	}
+	failsAgain := func(node string) bool {
+		return slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.node == node && i.knows(s.fault) })
+	}
+	return !slices.ContainsFunc(explain.Nodes(cmp.Or(i.GetCauses()...)), func(node string) bool { return !failsAgain(node) })
 }
 
 // beganWith returns the incident that began together with a fault, or from which it may follow. It may return nil.

@@ -1,8 +1,8 @@
 package incident
 
 import (
+	"cmp"
 	"slices"
-	"strconv"
 
 	"roster/internal/explain"
 	"roster/internal/slice"
@@ -61,7 +61,8 @@ func isTold(effect *v1.Reason, told []*v1.Reason) bool {
 	return slices.ContainsFunc(told, func(by *v1.Reason) bool {
 		// While the effect was unknown, all clients may have failed.
 		mayBeWorse := explain.Is(effect, reasons.EffectUnknown) && explain.Is(by, reasons.EffectMayFail)
-		if explain.Harm(by) < explain.Harm(effect) || mayBeWorse {
+		areOtherUsers := explain.Is(effect, reasons.UsersOffline) && explain.Is(by, reasons.UsersOffline)
+		if explain.Harm(by) < explain.Harm(effect) || mayBeWorse || areOtherUsers {
 			return false
 		}
 		if len(servicesOf(effect)) == 0 || len(servicesOf(by)) == 0 {
@@ -90,7 +91,7 @@ func includes(list, names []string) bool {
 // services. A guess stays apart from a known failure, since it may be taken back.
 func sameEffect(a, b *v1.Reason) bool {
 	sameClients := slices.Equal(explain.Services(a), explain.Services(b)) && isGuess(a) == isGuess(b)
-	return a.GetCode() == b.GetCode() && (sameClients || !explain.FailsClients(a))
+	return explain.SameHarm(a, b) && (sameClients || !explain.FailsClients(a))
 }
 
 func worstOf(all []*v1.Reason) (worst *v1.Reason) {
@@ -105,7 +106,7 @@ func worse(a, b *v1.Reason) *v1.Reason {
 	if a.GetCode() != b.GetCode() || a == nil {
 		return explain.WorstEffect(a, b)
 	}
-	if share(b) > share(a) {
+	if explain.Share(b) > explain.Share(a) {
 		return b
 	}
 	both := withNames(a, b, "services", "stores", "nodes")
@@ -117,7 +118,20 @@ func worse(a, b *v1.Reason) *v1.Reason {
 	return both
 }
 
-func share(effect *v1.Reason) int {
-	percent, _ := strconv.Atoi(effect.GetArgs()["percent"]) // most effects have none
-	return percent
+// withSharesAdded returns the effects of several faults, with one for all offline users of a store. Each user has one
+// owner, so these shares do not overlap.
+func withSharesAdded(effects []*v1.Reason) (all []*v1.Reason) {
+	for _, effect := range effects {
+		isOfStore := func(other *v1.Reason) bool {
+			return explain.Is(other, reasons.UsersOffline) && slices.Equal(storesOf(other), storesOf(effect))
+		}
+		at := slices.IndexFunc(all, isOfStore)
+		if at < 0 || !explain.Is(effect, reasons.UsersOffline) {
+			all = append(all, effect)
+			continue
+		}
+		sum := min(100, explain.Share(all[at])+explain.Share(effect))
+		all[at] = withArgument(withArgument(all[at], "percent", reasons.Number(sum)), "maybe", cmp.Or(all[at].GetArgs()["maybe"], effect.GetArgs()["maybe"]))
+	}
+	return all
 }

@@ -119,3 +119,23 @@ func TestAKnownFailureDoesNotConfirmTheGuessBeforeIt(t *testing.T) {
 	n.pass(time.Minute)
 	n.expectPeriods(t, "10s UNKNOWN[]", "5s MAY_FAIL[imap]")
 }
+
+func TestUsersWhoAreOfflineForTwoCausesAreAdded(t *testing.T) {
+	offline := func(f *v1.Finding, percent string) *v1.Finding {
+		return with(f, reasons.New(reasons.UsersOffline, "store", "nfs", "percent", percent))
+	}
+	n := newNight()
+	n.pass(6*time.Second, offline(sick("a"), "47"))
+	n.pass(20*time.Second, offline(sick("a"), "47"), offline(down("b"), "53"))
+	n.pass(time.Minute, offline(sick("a"), "47"), down("b"))
+	n.pass(time.Minute)
+	i, _ := n.last()
+	var got []string
+	for _, p := range i.GetPeriods() {
+		length, _ := explain.Length(p, n.now)
+		got = append(got, fmt.Sprint(explain.Share(p.GetEffect()), " ", length))
+	}
+	if want := []string{"47 6s", "100 20s", "47 1m0s"}; !slices.Equal(got, want) || explain.Share(i.GetEffect()) != 100 {
+		t.Errorf("the incident has %v with the periods %q, not %q", i.GetEffect(), got, want)
+	}
+}

@@ -44,6 +44,7 @@ func (o *origin) effect() *v1.Reason { return explain.WorstEffect(o.effects...) 
 var serviceFaults = []string{
 	reasons.NodeSuspect, reasons.NodeDown, reasons.SafeModeSilent, reasons.DaemonFails, reasons.ServiceHasGrade, reasons.ObservationUnknown,
 	reasons.UserHostLost, reasons.UserHostSilent, reasons.UserHostFails, reasons.UsersStillOpen, reasons.VerifyFails, reasons.BalancerCannotUse,
+	reasons.NodeFailsTest,
 }
 
 // consequences can have their own findings for a moment before and after that of their cause.

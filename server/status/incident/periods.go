@@ -136,7 +136,7 @@ func mergePeriods(i *v1.Incident) {
 	effect := worse(plain(before.GetEffect()), plain(last.GetEffect()))
 	var lasted time.Duration
 	for _, p := range []*v1.IncidentPeriod{before, last} {
-		if p.GetEffect().GetCode() == effect.GetCode() {
+		if explain.SameHarm(p.GetEffect(), effect) {
 			length, _ := explain.Length(p, time.Time{}) // both have ended
 			lasted += length
 		}

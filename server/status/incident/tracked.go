@@ -46,6 +46,7 @@ func (i *tracked) update(taken []*v1.Reason, now time.Time) (effects []*v1.Reaso
 	for _, o := range origins {
 		effects = append(effects, o.effects...)
 	}
+	effects = withSharesAdded(effects)
 	effect := worstOf(effects)
 	hasCause := slices.ContainsFunc(origins, func(o *origin) bool { return weight(o.cause) > 0 })
 	if hasCause || explain.FailsClients(effect) {

@@ -349,3 +349,27 @@ func TestAFailedStartDoesNotReopenTheIncidentOfALostHost(t *testing.T) {
 	n.pass(time.Minute)
 	n.expect(t, "a NODE_DOWN EFFECT_SERVED 1 30s", "a DAEMON_FAILS EFFECT_SERVED 1 1m0s")
 }
+
+func TestAnIncidentBeginsAgainOnlyIfItsCauseIsTrueAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		first string
+		later []*v1.Finding
+		want  []string
+	}{
+		"one of the nodes is sick instead": {"a,b", []*v1.Finding{down("a"), sick("b")}, []string{"a,b", "a"}},
+		"one of the nodes stays up":        {"a,b,c", []*v1.Finding{down("a,b")}, []string{"a,b,c", "a,b"}},
+		"the same nodes are down":          {"a,b", []*v1.Finding{down("a,b")}, []string{"a,b"}},
+	} {
+		n := newNight()
+		n.pass(time.Minute, down(c.first))
+		n.pass(6 * time.Minute)
+		n.pass(time.Minute, c.later...)
+		var got []string
+		for _, i := range n.tracker.recent {
+			got = append(got, i.GetCauses()[0].GetArgs()["nodes"])
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: the main causes name %q, not %q", name, got, c.want)
+		}
+	}
+}
