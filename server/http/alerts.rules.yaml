@@ -4,6 +4,9 @@
 # scraped.
 # The label `state` is the least that the first word of status says meanwhile.
 #
+# The label `severity` is page, ticket or info. A page means that a person must act now. It waits for a minute,
+# in which Roster repairs most faults. One cause pages once: during an outage, its other signs do not page.
+#
 # One Prometheus may scrape several clusters if their names or their jobs differ.
 # Each rule takes the name from roster_info, and each alert has the labels `job` and `cluster`.
 groups:
@@ -17,14 +20,26 @@ groups:
             or last_over_time(roster_info{cluster!=""}[7d]) * on(job, instance) group_left() (up == 0)
             or last_over_time(roster_info{cluster!=""}[10m]) * 0
           ) or on() vector(0)) == 0
-        for: 15s
+        for: 1m
         labels: {severity: page, state: no_quorum}
         annotations:
           summary: NO QUORUM, nodes keep serving
           description: No member that can be scraped knows a leader. Nothing can be changed and nothing is repaired. Start the missing members. If a pool has `users`, do not reboot a node.
-      - alert: RosterFloorBroken
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_current == 1) == 1
+      - alert: RosterNoBalancer
+        expr: |
+          max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_current == 1) == 1
+          and on(job, cluster) max by (job, cluster) (roster_balancer_up * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_current == 1) == 0
+        # Roster repairs no balancer, so this waits only for a restart.
         for: 15s
+        labels: {severity: page, state: floor_broken}
+        annotations:
+          summary: no balancer takes clients
+          description: Clients cannot reach the nodes. `roster status` names the balancers. Start one of them.
+      - alert: RosterFloorBroken
+        expr: |
+          max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_current == 1) == 1
+          unless on(job, cluster) max by (job, cluster) (roster_balancer_up * on(job, instance) group_left(cluster) roster_info and on(job, instance) roster_current == 1) == 0
+        for: 1m
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: FLOOR BROKEN
@@ -32,7 +47,7 @@ groups:
       - alert: RosterUsersOffline
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_offline_user_groups and on(job, instance) roster_current == 1) > 0
         for: 15s
-        labels: {severity: page, state: floor_broken}
+        labels: {severity: info, state: floor_broken}
         annotations:
           summary: some of Dovecot's users cannot log in
           description: Their node is down or sick. `roster status` names it, and says what to type once its host is off.
@@ -42,7 +57,7 @@ groups:
             (roster_service_ready_nodes == 0 and roster_service_floor > 0 and on(job, instance) roster_current == 1)
             * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
         for: 5s
-        labels: {severity: page, state: floor_broken}
+        labels: {severity: info, state: floor_broken}
         annotations:
           summary: no node is ready for {{ $labels.service }}
           description: Nobody serves {{ $labels.service }}.
@@ -56,9 +71,10 @@ groups:
       - alert: RosterVerifyFails
         expr: |
           max by (job, cluster, verifier) (
-            (roster_verify_ok == 0 and on(job, instance) roster_current == 1)
+            (roster_verify_ok == 0 and on(job, instance) roster_current == 1 unless on(job, instance) roster_status{state="floor_broken"} == 1)
             * on(job, instance) group_left(cluster) max by (job, instance, cluster) (roster_info))
-        for: 1m
+        # After a short fault, the next round of the verifier may need over a minute.
+        for: 2m
         labels: {severity: page, state: degraded}
         annotations:
           summary: the verifier {{ $labels.verifier }} does not confirm that mail works
@@ -80,19 +96,19 @@ groups:
       - alert: RosterSafeMode
         expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_safe_mode and on(job, instance) roster_current == 1) == 1
         for: 1m
-        labels: {severity: page, state: safe_mode}
+        labels: {severity: ticket, state: safe_mode}
         annotations:
           summary: SAFE MODE
-          description: So many nodes are down or sick at once that the network or a shared database may be at fault. Roster only restores floors. If the nodes have really failed, type `roster safe-mode exit`.
+          description: So many nodes are down or sick at once that the network or a shared database may be at fault. Roster only starts spares and restores floors. If the nodes have really failed, type `roster safe-mode exit`.
       - alert: RosterMailStranded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) roster_current == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_messages and on(job, instance) roster_current == 1 unless on(job, instance) roster_status{state="floor_broken"} == 1 unless on(job, instance) roster_maintenance_overdue_nodes > 0) > 0
         for: 5m
         labels: {severity: page, state: degraded}
         annotations:
           summary: mail is queued on a node that is down
           description: No other node can deliver it. `roster status` names the node. Start its host and its agent.
       - alert: RosterMailMayBeStranded
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_unknown_nodes and on(job, instance) roster_current == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_stranded_unknown_nodes and on(job, instance) roster_current == 1 unless on(job, instance) roster_status{state="floor_broken"} == 1 unless on(job, instance) roster_maintenance_overdue_nodes > 0 unless on(job, instance) roster_stranded_messages > 0) > 0
         for: 5m
         labels: {severity: page, state: degraded}
         annotations:
@@ -155,7 +171,7 @@ groups:
           summary: a pool does not get the nodes that its load needs
           description: The nodes of pool {{ $labels.pool }} are above their target. `roster status` says what holds the pool back.
       - alert: RosterHostNotBack
-        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) roster_current == 1) > 0
+        expr: max by (job, cluster) (roster_info * on(job, instance) group_left() roster_maintenance_overdue_nodes and on(job, instance) roster_current == 1 unless on(job, instance) roster_status{state="floor_broken"} == 1) > 0
         for: 30s
         labels: {severity: page, state: degraded}
         annotations:

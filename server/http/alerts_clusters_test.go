@@ -18,7 +18,7 @@ import (
 var healthy = map[string]int{
 	"roster_leader_known{": 1, `roster_status{state="floor_broken",`: 0, `roster_status{state="degraded",`: 0,
 	`roster_service_ready_nodes{service="imap",`: 2, `roster_service_floor{service="imap",`: 1, "roster_leader_changes{": 0, "roster_mail_certificate_warnings{": 0,
-	"roster_offline_user_groups{": 0, "roster_unsafe{": 0, `roster_verify_ok{verifier="office",`: 1,
+	`roster_balancer_up{balancer="lb-1",`: 1, "roster_offline_user_groups{": 0, "roster_unsafe{": 0, `roster_verify_ok{verifier="office",`: 1,
 	"roster_freezes{": 0, "roster_safe_mode{": 0, "roster_certificates_expiring{": 0, "roster_plans_pending{": 0, "roster_canary_failed{": 0,
 	`roster_rollout{state="paused",`: 0, "roster_survives_unkept{": 0, `roster_members{state="silent",`: 0, `roster_members{state="diverged",`: 0,
 }
@@ -27,6 +27,7 @@ var healthy = map[string]int{
 var troubles = map[string]map[string]int{
 	"RosterNoQuorum":              {"roster_leader_known{": 0, "roster_leads{": 0},
 	"RosterFloorBroken":           {`roster_status{state="floor_broken",`: 1},
+	"RosterNoBalancer":            {`roster_status{state="floor_broken",`: 1, `roster_balancer_up{balancer="lb-1",`: 0},
 	"RosterServiceUnserved":       {`roster_service_ready_nodes{service="imap",`: 0},
 	"RosterLeaderChanges":         {"roster_leader_changes{": 5},
 	"RosterFrozen":                {"roster_freezes{": 1},
@@ -141,7 +142,64 @@ func TestEachAlertNamesTheOneOfTwoClustersThatHasTheTrouble(t *testing.T) {
 		scraped{job: "roster", name: "sick", values: map[string]int{"roster_current{": 0, "roster_safe_mode{": 1}, leaderLost: true})
 	expect("nothing was ever scraped", "2m", "RosterNoQuorum", "{}")
 
-	text, err := yaml.Marshal(map[string]any{"tests": tests})
+	runPromtool(t, tests)
+}
+
+func TestOneCausePagesOnceAndOnlyIfItLasts(t *testing.T) {
+	require.Real(t)
+	require.Promtool(t)
+	all := func(alerts ...string) map[string]int {
+		values := map[string]int{}
+		for _, alert := range alerts {
+			maps.Copy(values, troubles[alert])
+		}
+		return values
+	}
+	lostDatabase := all("RosterFloorBroken", "RosterServiceUnserved", "RosterUsersOffline", "RosterSafeMode", "RosterVerifyFails", "RosterMailStranded")
+	var tests []map[string]any
+	for _, c := range []struct {
+		name   string
+		values map[string]int
+		// samples is how long the trouble lasts, in steps of 5 s.
+		samples int
+		pages   string
+	}{
+		{"the database restarts", lostDatabase, 8, ""},
+		{"the database stays away", lostDatabase, 200, "RosterFloorBroken"},
+		{"all balancers are dead", all("RosterNoBalancer", "RosterVerifyFails"), 200, "RosterNoBalancer"},
+		{"one of two balancers is dead", map[string]int{`roster_balancer_up{balancer="lb-2",`: 0, `roster_status{state="degraded",`: 1}, 200, ""},
+		{"a host with queued mail is not back", all("RosterHostNotBack", "RosterMailStranded", "RosterMailMayBeStranded"), 200, "RosterHostNotBack"},
+	} {
+		series := scraped{job: "roster", name: "sick", values: c.values}.series()
+		for _, one := range series {
+			name, _, _ := strings.Cut(one["series"], "job=")
+			value, _, _ := strings.Cut(one["values"], "+")
+			one["values"] = value + "+0x200"
+			if _, isTrouble := c.values[name]; isTrouble {
+				one["values"] = fmt.Sprintf("%s+0x%d %d+0x200", value, c.samples, healthy[name])
+			}
+		}
+		samples := []map[string]any{}
+		if c.pages != "" {
+			samples = append(samples, map[string]any{"labels": fmt.Sprintf("{alertname=%q}", c.pages), "value": 1})
+		}
+		query := map[string]any{"expr": `count by (alertname) (max_over_time(ALERTS{severity="page",alertstate="firing"}[15m]))`, "eval_time": "15m", "exp_samples": samples}
+		tests = append(tests, map[string]any{"name": c.name, "interval": "5s", "input_series": series, "promql_expr_test": []any{query}})
+	}
+	rules := filepath.Join(t.TempDir(), "rules.yaml")
+	if err := os.WriteFile(rules, alertRules, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runPromtool(t, tests, rules)
+}
+
+func runPromtool(t *testing.T, tests []map[string]any, ruleFiles ...string) {
+	t.Helper()
+	file := map[string]any{"tests": tests}
+	if len(ruleFiles) > 0 {
+		file["rule_files"], file["evaluation_interval"] = ruleFiles, "5s"
+	}
+	text, err := yaml.Marshal(file)
 	if err != nil {
 		t.Fatal(err)
 	}
