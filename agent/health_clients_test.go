@@ -28,7 +28,7 @@ func (h *checkedHost) useClientsPart(part checkpart.Part) {
 }
 
 func TestAReportSaysWhatRealClientsHaveGot(t *testing.T) {
-	type answers struct{ awaits, served, fails, knownToWork bool }
+	type answers struct{ awaits, served, fails, checkPasses bool }
 	synctest.Test(t, func(t *testing.T) {
 		h := newCheckedHost(t, "imap")
 		h.useClientsPart(checkpart.Part{})
@@ -38,16 +38,16 @@ func TestAReportSaysWhatRealClientsHaveGot(t *testing.T) {
 			want   answers
 			grade  health.Grade
 		}{
-			{checkpart.ErrAwaitsClients, answers{awaits: true, knownToWork: true}, health.Good},
-			{checkpart.NotTried("it has no log"), answers{knownToWork: true}, health.Good},
-			{nil, answers{served: true, knownToWork: true}, health.Good},
+			{checkpart.ErrAwaitsClients, answers{awaits: true, checkPasses: true}, health.Good},
+			{checkpart.NotTried("it has no log"), answers{checkPasses: true}, health.Good},
+			{nil, answers{served: true, checkPasses: true}, health.Good},
 			{check.ErrUnhealthy, answers{fails: true}, health.Impaired},
-			{checkpart.ErrAwaitsClients, answers{awaits: true, knownToWork: true}, health.Good},
+			{checkpart.ErrAwaitsClients, answers{awaits: true, checkPasses: true}, health.Good},
 		} {
 			h.checks(checkpart.Clients, c.result)
 			advance(soon)
 			r := h.report("imap")
-			got := answers{health.AwaitsClients(r), health.ServedClients(r), health.FailsRealClients(r), health.OfReport(r).KnownToWork}
+			got := answers{health.AwaitsClients(r), health.ServedClients(r), health.FailsRealClients(r), health.OfReport(r).CheckPasses}
 			if got != c.want {
 				t.Errorf("after %v: got %+v, want %+v", c.result, got, c.want)
 			}

@@ -121,6 +121,8 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetNoteAuthorityExported, (*draft).noteAuthorityExported),
 	on((*storev1.Command).GetReportRenderer, (*draft).reportRenderer),
 	on((*storev1.Command).GetForgetRenderer, (*draft).forgetRenderer),
+	on((*storev1.Command).GetNoteBalancer, (*draft).noteBalancer),
+	on((*storev1.Command).GetSetUnproven, (*draft).setUnproven),
 	on((*storev1.Command).GetReportVerifier, (*draft).reportVerifier),
 	on((*storev1.Command).GetForgetVerifier, (*draft).forgetVerifier),
 	on((*storev1.Command).GetNoteIncident, (*draft).noteIncident),

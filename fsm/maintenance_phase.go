@@ -26,6 +26,7 @@ func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
 	case maintenance.Working:
 		e.BootId, e.Outcome = d.nodes.get(e.GetNode()).GetBootId(), v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED
 		e.NoReboot = false
+		d.noteWork(e.GetNode())
 		d.emit(&v1.Event{Kind: EventMaintenanceGranted, Node: e.GetNode()})
 	case maintenance.Baking:
 		drain := d.nodes.get(e.GetNode()).GetSettings().GetDrain()

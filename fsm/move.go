@@ -80,6 +80,7 @@ func (d *draft) moveNode(before *v1.Node, moves []*v1.Move) bool {
 	for _, m := range moved {
 		if m.Before == nil {
 			m.After.ChangeTime = d.env.GetTime() // the same value, but the whole wave shares it
+			d.noteStart(after, m.After)
 		}
 		d.emitMove(m.Before, m.After, m.Move)
 	}

@@ -19,7 +19,7 @@ import (
 var notForPlans = []protoreflect.Name{
 	"id", "settings", "state", "state_change_time", "assignments", "reports", "reported_generation", "agent_version", "host_members", "agent_capability", "register_time", "index",
 	"assignment_index", "return_time", "flaps", "backoffs", "ahead", "host_freeze", "supersedes", "unconfirmed", "process", "address", "second_agent",
-	"renamed_to", "trust", "boot_id", "daemons", "queue_move", "user_groups", "kept_services", "missed_heartbeats",
+	"renamed_to", "trust", "boot_id", "daemons", "queue_move", "user_groups", "kept_services", "missed_heartbeats", "unproven",
 }
 
 func TestAFieldOfANodeOutdatesPlansUnlessItIsListed(t *testing.T) {

@@ -3,7 +3,12 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"net/netip"
 	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -23,8 +28,11 @@ const (
 	maxRiskNames = 100
 )
 
-// maxRendererAddresses limits the addresses of a balancer.
-const maxRendererAddresses = 64
+// Limits for the addresses and the ports of a balancer.
+const (
+	maxRendererAddresses = 64
+	maxBalancerPorts     = 256
+)
 
 // Renderers returns the last report of each renderer, sorted by name.
 func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(false)) }
@@ -33,11 +41,13 @@ func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(
 // that would hide a failure.
 func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText),
-		checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()), checkRendererAddresses(c.GetAddresses()))
+		checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()), checkRendererAddresses(c.GetAddresses()),
+		checkUnusable(c.GetDisabled()), checkBalancerPorts(c.GetPorts()))
 	if err != nil {
 		return invalid(err)
 	}
-	switch before := d.renderers.get(c.GetName()); {
+	before := d.renderers.get(c.GetName())
+	switch {
 	case before == nil:
 		if r := d.refuseWithoutRoom("renderers", slice.Map(d.renderers.list(), (*v1.Renderer).GetActor), d.limits.renderers); r != nil {
 			return r
@@ -45,11 +55,62 @@ func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	case before.GetActor() != d.env.GetCaller():
 		return refused(codeAlreadyExists, reasons.RendererExists, "name", c.GetName(), "identity", before.GetActor())
 	}
-	d.renderers.put(&v1.Renderer{
-		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(), Risks: c.GetRisks(),
-		Addresses: c.GetAddresses(), Actor: d.env.GetCaller(), ReportTime: d.env.GetTime(),
-	})
+	d.renderers.put(RendererAfter(before, c, d.env.GetCaller(), d.env.GetTime()))
 	return &storev1.Result{Changed: true}
+}
+
+// RendererAfter returns the record that a report gives. before may be nil.
+func RendererAfter(before *v1.Renderer, c *storev1.ReportRenderer, actor string, at *timestamppb.Timestamp) *v1.Renderer {
+	return &v1.Renderer{
+		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(), Risks: c.GetRisks(),
+		Addresses: c.GetAddresses(), Ports: portsAfter(before.GetPorts(), c.GetPorts()), Disabled: c.GetDisabled(), Actor: actor, ReportTime: at,
+	}
+}
+
+// portsAfter leaves the state of a closed port unknown until it has been open once. The balancer may run in another
+// network namespace than its renderer, or may not have started yet.
+func portsAfter(before, reported []*v1.BalancerPort) (all []*v1.BalancerPort) {
+	for _, p := range reported {
+		wasSeen := slices.ContainsFunc(before, func(old *v1.BalancerPort) bool {
+			return old.GetPort() == p.GetPort() && old.GetState() != v1.PortState_PORT_STATE_UNSPECIFIED
+		})
+		if p.GetState() == v1.PortState_PORT_STATE_CLOSED && !wasSeen {
+			p = proto.CloneOf(p)
+			p.State = v1.PortState_PORT_STATE_UNSPECIFIED
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+func (d *draft) noteBalancer(c *storev1.NoteBalancer) *storev1.Result {
+	before := d.renderers.get(c.GetName())
+	if before == nil || !proto.Equal(before.GetReportTime(), c.GetReportTime()) {
+		return &storev1.Result{}
+	}
+	after := proto.CloneOf(before)
+	after.Tested = c.GetTested()
+	d.renderers.put(after)
+	return &storev1.Result{Changed: true}
+}
+
+func checkBalancerPorts(all []*v1.BalancerPort) error {
+	if len(all) > maxBalancerPorts {
+		return fmt.Errorf("ports has %d entries; at most %d", len(all), maxBalancerPorts)
+	}
+	for _, p := range all {
+		if _, err := netip.ParseAddr(p.GetHost()); err != nil && p.GetHost() != "" {
+			return fmt.Errorf("ports.host %q is not an IP address", clip(p.GetHost()))
+		}
+		if p.GetPort() == 0 || p.GetPort() > math.MaxUint16 {
+			return fmt.Errorf("ports.port is %d; it must be from 1 to 65535", p.GetPort())
+		}
+		err := cmp.Or(checkText("ports.backend", p.GetBackend(), MaxText), checkText("ports.host", p.GetHost(), maxIdentity), checkIdentifier("ports.service", p.GetService()))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func checkUnusable(all []*v1.UnusableServers) error {

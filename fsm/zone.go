@@ -140,7 +140,7 @@ func (d *draft) changesZone() bool {
 		if d.since(schema.Third) && !sameVerdicts(before, after) {
 			return true
 		}
-		if d.since(schema.Sixth) && !(sameOpener(before, after) && sameBadCertificates(before, after) && d.sameFindings(before, after)) {
+		if d.since(schema.Sixth) && !(sameOpener(before, after) && sameBadCertificates(before, after) && d.sameFindings(before, after) && sameTests(before, after)) {
 			return true
 		}
 	}

@@ -29,6 +29,8 @@ func (m *Member) lead(ctx context.Context, term uint64) error {
 	group.Go(func() error { return m.sampleLoad(ctx, view.Board()) })
 	group.Go(func() error { return m.loop.Maintain(ctx, view, rpc.MaintenanceMembers(m.services)) })
 	group.Go(func() error { return m.loop.MoveUsers(ctx, rpc.MaintenanceMembers(m.services)) })
+	group.Go(func() error { return m.loop.FollowProofs(ctx) })
+	group.Go(func() error { return m.loop.TestBalancers(ctx, &m.leader.Renderers, m.cfg.Network.Dial) })
 	group.Go(func() error { return m.recordIncidents(ctx) })
 	group.Go(func() error { return m.compare(ctx) })
 	group.Go(func() error { return m.keepAuthorities(ctx) })

@@ -20,6 +20,7 @@ import (
 	"roster/cmd/internal/maintain"
 	"roster/cmd/internal/terminal"
 	"roster/cmd/internal/view"
+	"roster/internal/explain"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
 	"roster/proto/english"
@@ -191,7 +192,11 @@ func (sh *shell) confirmMaintenance(ctx context.Context, link *connect.Link, wri
 	if len(command) > 0 && !strings.Contains(strings.Join(command, " "), maintain.Placeholder) {
 		sh.printLine("The command has no %s, so it is the same for every node.", maintain.Placeholder)
 	}
-	return write.confirm(ctx, sh, "Start the maintenance of "+english.Count(len(plan.GetNodes()), "node")+"?", "fix: add --yes to start without a question")
+	question := "Start the maintenance of " + english.Count(len(plan.GetNodes()), "node")
+	if explain.AnyIs(plan.GetNotices(), reasons.NoTestAccount) {
+		question += ", and test it with real clients"
+	}
+	return write.confirm(ctx, sh, question+"?", "fix: add --yes to start without a question")
 }
 
 // onlyOutage reports whether --allow-stop accepts all that is against a node.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"roster/internal/health"
 	"roster/internal/node"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -42,54 +41,24 @@ func (s *Step) SpareBalancers(view View, balancers []Balancer) bool {
 	if !slices.ContainsFunc(balancers, isFaulty) {
 		return false
 	}
-	var moves []*v1.Move
-	var why *v1.Reason
-	for _, m := range s.Moves {
-		if found := strandedBy(m, moves, view.Nodes, balancers); found != nil {
-			why = found
-		} else {
-			moves = append(moves, m)
+	return s.holdDrains(view, func(m *v1.Move, leaving *v1.Node, earlier []*v1.Move) *v1.Reason {
+		if m.GetCause() == v1.Cause_CAUSE_REPAIR {
+			return nil
 		}
-	}
-	if why != nil {
-		s.Moves, s.Waiting = moves, slices.Insert(s.Waiting, 0, why)
-	}
-	return why != nil
+		return strands(leaving, m.GetService(), replacements(leaving, m.GetService(), earlier, view.Nodes), balancers)
+	})
 }
 
-// strandedBy returns why a move must not follow some others, or nil.
-func strandedBy(m *v1.Move, earlier []*v1.Move, nodes []*v1.Node, balancers []Balancer) *v1.Reason {
-	if m.GetAction() != v1.Action_ACTION_DRAIN || m.GetCause() == v1.Cause_CAUSE_REPAIR {
-		return nil
-	}
-	service := m.GetService()
-	leaving := nodes[slices.IndexFunc(nodes, func(n *v1.Node) bool { return n.GetId() == m.GetNode() })]
-	if !health.Working(leaving, service) || node.Claim(leaving, service).GetTask() {
-		return nil
-	}
-	remaining := replacements(leaving, service, earlier, nodes)
+// strands returns why a balancer needs a node beside the remaining ones, or nil.
+func strands(leaving *v1.Node, service string, remaining []*v1.Node, balancers []Balancer) *v1.Reason {
 	if len(remaining) == 0 { // the operator has allowed that
 		return nil
 	}
 	for _, b := range balancers {
 		hasAnother := slices.ContainsFunc(remaining, func(n *v1.Node) bool { return b.surelyUses(n, service) })
 		if !hasAnother && !b.cannotUse(leaving, service) {
-			return reasons.New(reasons.BalancerHolds, "node", m.GetNode(), "service", service, "name", b.Name, "old_config", reasons.Flag(b.HasOldConfig))
+			return reasons.New(reasons.BalancerHolds, "node", leaving.GetId(), "service", service, "name", b.Name, "old_config", reasons.Flag(b.HasOldConfig))
 		}
 	}
 	return nil
-}
-
-// replacements returns the nodes that can take the clients of a service from a node, after some moves.
-func replacements(leaving *v1.Node, service string, moves []*v1.Move, nodes []*v1.Node) (all []*v1.Node) {
-	for _, n := range nodes {
-		drains := slices.ContainsFunc(moves, func(m *v1.Move) bool {
-			return m.GetAction() == v1.Action_ACTION_DRAIN && m.GetNode() == n.GetId() && m.GetService() == service
-		})
-		isPeer := n != leaving && health.Working(n, service) && health.GroupOf(n, service) == health.GroupOf(leaving, service)
-		if isPeer && !drains {
-			all = append(all, n)
-		}
-	}
-	return all
 }

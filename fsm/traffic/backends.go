@@ -53,8 +53,8 @@ func (r *Rule) server(n *v1.Node, service string) *v1.BackendServer {
 		Node: n.GetId(), Region: n.GetRegion(), Daemon: claim.GetDaemon(), Software: node.Daemon(n, claim.GetDaemon()).GetSoftware(),
 		Endpoints: claim.GetEndpoints(), BalancerAddress: n.GetClaims().GetBalancerAddress(), AgentCapability: n.GetAgentCapability(),
 		Assigned: node.Assignment(n, service) != nil, Verdict: r.Verdict(n, service),
-		GetsClients: r.GetsClients(n, service),
-		Trust:       node.Daemon(n, claim.GetDaemon()).GetTrust(), Certificates: webCertificates(n, claim),
+		GetsClients: r.GetsClients(n, service), AwaitsTest: r.AwaitsTest(n, service),
+		Trust: node.Daemon(n, claim.GetDaemon()).GetTrust(), Certificates: webCertificates(n, claim),
 	}
 	r.SetWeights(s, n, service, 0)
 	return s

@@ -46,3 +46,14 @@ func (r *Rule) FailedChecks(n *v1.Node) uint32 {
 	count, _ := r.Peers.FailedChecks(n)
 	return count
 }
+
+// Untested returns the services of a node to which balancers must send no clients until a verifier has tested them.
+// It names them before they are ready, since an agent answers balancers without asking a member.
+func (r *Rule) Untested(n *v1.Node) (services []string) {
+	for _, a := range n.GetAssignments() {
+		if r.Peers.WaitsForTest(n, a.GetService()) {
+			services = append(services, a.GetService())
+		}
+	}
+	return services
+}

@@ -55,6 +55,16 @@ func New(c Cluster) *Rule {
 // GetsClients reports whether a service on a node gets new clients. Only doubt fails open: a service
 // that is gone never gets any.
 func (r *Rule) GetsClients(n *v1.Node, service string) bool {
+	return !r.Peers.WaitsForTest(n, service) && r.isOpen(n, service)
+}
+
+// AwaitsTest reports whether a service on a node gets no clients only because a verifier must test it first.
+func (r *Rule) AwaitsTest(n *v1.Node, service string) bool {
+	return r.Peers.WaitsForTest(n, service) && r.isOpen(n, service)
+}
+
+// isOpen is like GetsClients, as if the service were proven.
+func (r *Rule) isOpen(n *v1.Node, service string) bool {
 	if r.isLeftOut(n, service) || r.refuses(n, service) {
 		return false
 	}
@@ -100,7 +110,7 @@ func (r *Rule) mayGetClients(n *v1.Node, service string) bool {
 	if r.Verdict(n, service) == v1.Verdict_VERDICT_SICK && r.yieldsToSilent(n, service) {
 		return true
 	}
-	return r.GetsClients(n, service)
+	return r.isOpen(n, service)
 }
 
 // IsSpared reports whether the steady peers of a service on a node have room for all clients, and meet its floor.

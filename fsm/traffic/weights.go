@@ -15,6 +15,9 @@ import (
 // figure cannot take the clients of all other nodes.
 const mostTimesUsual = 10
 
+// fewClientsDivisor lowers the weight of an unproven node, so that few clients fail if it is broken.
+const fewClientsDivisor = 10
+
 // shares has what the weights of a group follow from.
 type shares struct {
 	// usual is the median capacity. largest is the largest one, within mostTimesUsual.
@@ -92,6 +95,8 @@ func (r *Rule) weight(n *v1.Node, service string, load uint32, followsPlans bool
 		return 1
 	case traits.Of(service).Sticky: // each change of a weight would move clients between working nodes
 		return uint32(s.full(n))
+	case followsPlans && r.Peers.TriesFewClients(n, service):
+		return uint32(max(1, s.full(n)/fewClientsDivisor))
 	case !followsPlans || s.leave == 0 || s.stay == 0:
 		return (uint32(s.full(n))*cmp.Or(load, 100) + 99) / 100 // rounding down would give the others too much
 	case health.Working(n, service) && r.Leaves(n.GetId(), service):

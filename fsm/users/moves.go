@@ -95,7 +95,7 @@ func (t *table) awaitsStarts() bool {
 // batch returns the groups whose planned move begins now.
 func (t *table) batch(m moves) set {
 	if !m.leaving.Empty() {
-		return m.overdue.Or(m.leaving.First(drainBatch))
+		return m.overdue.Or(t.leavingBatch(m))
 	}
 	var due set
 	for i, h := range m.to {
@@ -107,6 +107,23 @@ func (t *table) batch(m moves) set {
 		}
 	}
 	return due.First(returnBatch)
+}
+
+// leavingBatch returns the next groups that leave their hosts. Those for an unproven host come last, and slowly.
+func (t *table) leavingBatch(m moves) set {
+	var slow set
+	for i, h := range m.to {
+		if h.awaitsLogins() {
+			slow = slow.Or(m.gains[i])
+		}
+	}
+	if quick := m.leaving.Without(slow); !quick.Empty() {
+		return quick.First(drainBatch)
+	}
+	if t.sinceMove() < returnEvery {
+		return set{}
+	}
+	return m.leaving.First(returnBatch)
 }
 
 // sinceMove returns the age of the last planned moves. A clock that was set back makes it longer.

@@ -3,11 +3,13 @@ package users
 import (
 	"slices"
 
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
-// A host that only passes sessions on has not shown that it can open a mailbox. So after planned work, a
+// A host that only passes sessions on has not shown that it can open a mailbox. So beside a verifier, an unproven
 // host is on trial: it gets the groups of a verifier's accounts first, and the others after the proof.
 // It keeps the groups that it has. It also gets those that would otherwise stay offline.
 
@@ -30,9 +32,12 @@ func (t *table) onTrial(h *host) bool {
 }
 
 // nextTrial returns the host that should get the groups of the test accounts now, and those that it lacks.
-// One account serves all hosts in turn, so a host keeps it until its trial ends.
+// One account serves all hosts in turn, so a host keeps it until its trial ends or has failed.
 func (t *table) nextTrial(pools []*v1.Pool) (*host, set) {
 	waiting := slice.Filter(t.ready(t.candidates(pools)), t.onTrial)
+	if untried := slice.Filter(waiting, func(h *host) bool { return !h.failedItsTest() }); len(untried) > 0 {
+		waiting = untried
+	}
 	if len(waiting) == 0 {
 		return nil, set{}
 	}
@@ -45,6 +50,15 @@ func (t *table) nextTrial(pools []*v1.Pool) (*host, set) {
 		}
 	}
 	return next, lacks
+}
+
+func (h *host) failedItsTest() bool {
+	return slices.ContainsFunc(h.node.GetUnproven(), func(u *v1.Unproven) bool { return u.GetFailure() != nil })
+}
+
+// awaitsLogins reports whether only real users can prove a host. It gets them slowly, so that few fail if it is broken.
+func (h *host) awaitsLogins() bool {
+	return health.UnprovenOf(h.node, "imap") != nil && node.Assignment(h.node, "imap") != nil
 }
 
 // drainedByOperator reports whether an operator has drained a host. No verifier holds that drain.

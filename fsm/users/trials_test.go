@@ -65,3 +65,29 @@ func TestATrialTakesNoGroupFromASilentHost(t *testing.T) {
 	s.settle()
 	s.wantShares(t, 64, 64, 64, 64)
 }
+
+func TestAFailedHostLeavesTheTestAccountToTheNextOne(t *testing.T) {
+	s := withTrials(0, 1)
+	s.Nodes[0].Unproven = []*v1.Unproven{{Service: "imap", AwaitsTest: true, Failure: &v1.Reason{}}}
+	if s.settle(); !s.ownedBy(0).Empty() || s.ownedBy(1) != testGroups {
+		t.Errorf("they own %d and %d groups", s.ownedBy(0).Len(), s.ownedBy(1).Len())
+	}
+}
+
+func TestUsersMoveSlowlyToAHostThatOnlyTheyCanProve(t *testing.T) {
+	s := newSite(byName)
+	s.settle()
+	s.Nodes[0].Unproven = []*v1.Unproven{{Service: "imap"}}
+	for _, n := range s.Nodes[1:] {
+		n.Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
+	}
+	s.Now = s.Now.Add(returnEvery)
+	table := s.table(s.Tables[0].GetStore())
+	if first := table.batch(table.plan()); first.Len() != returnBatch {
+		t.Errorf("%d groups move first", first.Len())
+	}
+	table.beginBatch(testGroups)
+	if next := table.batch(table.plan()); !next.Empty() {
+		t.Errorf("%d groups follow at once", next.Len())
+	}
+}

@@ -17,11 +17,11 @@ import (
 
 // alike has the fields that no rule reads, and those whose effect is in other fields.
 // Labels matter only if a rule names them, and the generation only if it is above the
-// reported one. Certificates and signals matter only through the grade.
+// reported one. Certificates, signals and proofs matter only through the grade.
 var alike = map[protoreflect.Name][]protoreflect.Name{
 	"Node": {
 		"id", "instance", "labels", "generation", "agent_version", "agent_capability", "host_members", "daemons", "queue_move", "register_time", "index", "assignment_index", "supersedes",
-		"process", "address", "second_agent", "renamed_to", "trust", "boot_id", "kept_services",
+		"process", "address", "second_agent", "renamed_to", "trust", "boot_id", "kept_services", "unproven",
 	},
 	"NodeClaims":    {"region", "zone", "labels", "capacity", "mode", "balancer_address"},
 	"ServiceClaim":  {"local_queue", "task", "user_proxy", "endpoints", "driver"},
@@ -61,7 +61,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 		Generation: 2, SettingsChanges: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,
 		Ahead: &v1.SetVersion{Epoch: 1, Generation: 1}, HostFreeze: "work", Supersedes: &v1.SetVersion{}, Unconfirmed: true, NeedsPool: true, UserGroups: 64, LocalData: []string{"imap"},
 		Process: "p", Address: "::1", SecondAgent: &v1.SecondAgent{}, RenamedTo: "node-2", Trust: 1, BootId: "b", HostMembers: []string{"m"},
-		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{}, KeptServices: []string{"imap"}, MissedHeartbeats: true,
+		Daemons: []*v1.DaemonReport{{}}, QueueMove: &v1.QueueMove{}, KeptServices: []string{"imap"}, MissedHeartbeats: true, Unproven: []*v1.Unproven{{}},
 	}
 	rules := (&Cluster{Topology: topology.Effective(&v1.Topology{Name: "x"}), Now: midday}).rules()
 	key := rules.key(n)

@@ -141,7 +141,9 @@ func (w *world) observeHost(look *judge.Observation, h *host) {
 	seen.Work, seen.TakenOver = w.crew.worksOn(h.ID)
 	w.observeOrders(&seen, h)
 	for _, d := range h.daemons {
-		seen.Services[d.service] = d.observe(node.Assignment(n, d.service).GetPool())
+		instance := d.observe(node.Assignment(n, d.service).GetPool())
+		instance.AwaitsTest = slices.ContainsFunc(n.GetUnproven(), func(u *v1.Unproven) bool { return u.GetService() == d.service && u.GetAwaitsTest() })
+		seen.Services[d.service] = instance
 	}
 	look.Hosts[h.ID] = seen
 	if h.agent != nil {

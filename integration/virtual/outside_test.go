@@ -17,6 +17,7 @@ import (
 	"roster/internal/render"
 	"roster/internal/render/statsocket"
 	"roster/internal/verify"
+	"roster/internal/verify/plan"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -56,18 +57,45 @@ func (w *world) reportBalancer(api *client.Client) {
 	w.every(tick, func() {
 		w.locked(func() { unusable.Observe(latest, w.serversOf(latest), time.Now()) })
 	})
-	reporter := render.Reporter{Name: "lb-2"}
 	options := render.Options{Ports: w.balancerPorts(), Socket: render.DefaultSocket, AllowOneAddress: true, AllowPlainPasswords: true}
 	r := render.Renderer{Format: render.Named(string(judge.HAProxy)), Options: options, Limit: limitCall}
+	var isCurrent bool
+	// lb-1 stands for the HAProxy that clients use. Only its ports are reported.
+	for _, name := range []string{"lb-1", "lb-2"} {
+		reporter, ports := render.Reporter{Name: name}, new(render.Ports)
+		w.every(time.Second, func() {
+			var seen render.Seen
+			var isDue bool
+			w.locked(func() {
+				seen.File = latest
+				look := func(string, uint32) render.Listening {
+					return render.Listening{Listens: name == "lb-1" || w.stoppedBalancers == 0}
+				}
+				seen.Ports, isDue = ports.Observe(latest, look, time.Now())
+				isDue = isDue && isCurrent
+			})
+			if name == "lb-2" {
+				seen.Unusable = unusable.Servers(seen.File)
+			}
+			if isDue {
+				ctx, cancel := limitCall(w.ctx)
+				defer cancel()
+				_ = reporter.Report(ctx, api, seen) // the next look repeats it
+			}
+		})
+	}
 	r.Watch(w.ctx, api, func(file render.File, err error) {
-		if err != nil {
-			return
-		}
-		w.locked(func() { latest = file })
-		ctx, cancel := limitCall(w.ctx)
-		defer cancel()
-		_ = reporter.Report(ctx, api, file, nil, unusable.Servers(file)) // the next rendering repeats it
+		w.locked(func() {
+			if isCurrent = err == nil; isCurrent {
+				latest = file
+			}
+		})
 	})
+}
+
+// stopBalancer stops the second HAProxy for the time of a step.
+func (w *world) stopBalancer(s story.Step) {
+	w.during(func() { w.lasts(s) }, func(n int) { w.stoppedBalancers += n })
 }
 
 // serversOf returns what HAProxy knows of the servers in a file. The world is locked.
@@ -136,7 +164,7 @@ func (w *world) verifyRound(ctx context.Context, members grpc.ClientConnInterfac
 	round := &v1.VerifyRound{StartTime: timestamppb.Now()}
 	for _, b := range answer.GetTraffic().GetBackends() {
 		for _, s := range b.GetServers() {
-			if !s.GetGetsClients() {
+			if !plan.IsTested(s) {
 				continue
 			}
 			result := w.host(s.GetNode()).daemon(b.GetService()).verify()

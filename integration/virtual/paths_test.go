@@ -96,11 +96,11 @@ func (w *world) askAgent(h *host, service string) (weight int, _ error) {
 	if err := conn.SetDeadline(time.Now().Add(tick / 2)); err != nil {
 		return 0, err
 	}
-	if _, err := io.WriteString(conn, service+"\n"); err != nil {
+	if _, err := io.WriteString(conn, service+" weight\n"); err != nil {
 		return 0, err
 	}
 	text, err := bufio.NewReaderSize(conn, 64).ReadString('\n')
-	if percent, ready := strings.CutPrefix(text, "up ready "); ready {
+	if percent, ready := strings.CutPrefix(text, "up "); ready {
 		return strconv.Atoi(strings.TrimSuffix(percent, "%\n"))
 	}
 	return 0, err

@@ -53,6 +53,7 @@ var steps = map[story.Verb]func(*world, story.Step){
 
 	story.FailUnseen:   (*world).failUnseen,
 	story.BanBalancer:  onHosts(bansBalancer),
+	story.StopBalancer: (*world).stopBalancer,
 	story.StopVerifier: (*world).pauseVerifier,
 
 	story.Drain:        eachHost((*world).drain),

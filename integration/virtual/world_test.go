@@ -73,6 +73,8 @@ type world struct {
 	busy map[story.Verb]bool
 	// stopVerifier is nil while no verifier runs.
 	stopVerifier context.CancelFunc
+	// stoppedBalancers counts the steps that have stopped the second HAProxy.
+	stoppedBalancers int
 }
 
 // checkInterval is the pause between the checks of a daemon, and between its probes.

@@ -22,7 +22,7 @@ var work = []string{
 	reasons.ServiceStarting, reasons.ServiceUnchecked, reasons.SenderUnchecked, reasons.StartRetried,
 	reasons.DNSPending, reasons.BalancersPending, reasons.ServiceDrainBegins, reasons.ServiceDraining, reasons.ServiceQueued, reasons.ServiceStays,
 	reasons.SlotAtStake, reasons.NodeSuspect, reasons.NodeNotHeard, reasons.NodeUnconfirmed,
-	reasons.CanaryBegins, reasons.CanaryRuns, reasons.Frozen,
+	reasons.CanaryBegins, reasons.CanaryRuns, reasons.Frozen, reasons.ProofPending,
 }
 
 // decisions hold a move until an operator takes them back, or approves.
@@ -38,7 +38,7 @@ var lacks = []string{reasons.FloorBlocksMove, reasons.LastNodeOfStore, reasons.L
 var faults = []string{
 	reasons.OthersUnproven, reasons.SickNodesNeedIt, reasons.LastValidCertificate, reasons.UsersNotBegun,
 	reasons.SecondDovecot, reasons.StorageMissing,
-	reasons.EvidenceHolds, reasons.BalancerHolds, reasons.ServiceCheckFails,
+	reasons.EvidenceHolds, reasons.BalancerHolds, reasons.ServiceCheckFails, reasons.ProofFailed,
 }
 
 // keepUsers has the causes for which Dovecot's users get no other node without a repair.

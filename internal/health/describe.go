@@ -9,11 +9,18 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
+// Summary is like Describe, without signals and parts.
+func Summary(n *v1.Node, service string) *v1.ServiceHealth {
+	h, unproven := Of(n, service), UnprovenOf(n, service) != nil
+	return &v1.ServiceHealth{
+		Service: service, Grade: h.Grade.Proto(), Idle: node.Assignment(n, service) == nil, KnownToWork: h.CheckPasses && !unproven, Unproven: unproven,
+	}
+}
+
 // Describe returns the health of a service on a node with all signals that apply, as the API shows it.
 func Describe(n *v1.Node, service string) *v1.ServiceHealth {
 	s := subjectOf(n, service)
-	h := s.health()
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade.Proto(), Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
+	out := Summary(n, service)
 	for i := range signals {
 		kind := &signals[i]
 		r, reported := kind.readFrom(s), Reported(s.report, kind.name)

@@ -43,7 +43,7 @@ type Health struct {
 	// Outlook is the grade that the service will probably have while it serves and its node is heard.
 	// Starts, drains and restarts of the agent do not change it, so it compares nodes for a choice.
 	Outlook Grade
-	// Doubtful means that a check fails that passes on another node, and does not count against this one.
+	// Doubtful means that a check or a verifier's test fails that passes on another node, and lowers no grade.
 	Doubtful bool
 	// Cause names the first signal that has Grade. It is empty if that is good.
 	Cause string
@@ -51,8 +51,8 @@ type Health struct {
 	Sick bool
 	// MayLoseClients means that a signal is false for which better peers get the new clients.
 	MayLoseClients bool
-	// KnownToWork means that the grade is good, and that the last check has passed.
-	KnownToWork bool
+	// CheckPasses means that the grade is good, and that the last check has passed.
+	CheckPasses bool
 }
 
 // Preference returns the grade that ranks nodes for a start. A doubtful node ranks Unknown at best.
@@ -84,7 +84,7 @@ func subjectOf(n *v1.Node, service string) subject {
 }
 
 func (s subject) health() Health {
-	h, checked := Health{Grade: Good, Outlook: Good}, false
+	h, checked := Health{Grade: Good, Outlook: Good, Doubtful: FailsTest(s.node, s.service)}, false
 	for i := range signals {
 		kind := &signals[i]
 		r := kind.readFrom(s)
@@ -104,7 +104,7 @@ func (s subject) health() Health {
 			checked = true
 		}
 	}
-	h.KnownToWork = checked && h.Grade == Good
+	h.CheckPasses = checked && h.Grade == Good
 	return h
 }
 

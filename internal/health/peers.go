@@ -29,6 +29,8 @@ type tally struct {
 	// steady counts the ready nodes that are not unsteady. tooFew is the largest number of them with which a
 	// peer has failed.
 	steady, tooFew int
+	// needNoTest counts the steady nodes that await no verifier's test, and proven those that have done a client's work.
+	needNoTest, proven int
 	// answering counts the nodes for which Peers.StillServes holds.
 	answering int
 	// valid and expired count the ready nodes whose certificates clients accept and refuse.
@@ -148,6 +150,7 @@ func (t *tally) addReady(s subject, by int) {
 	if !s.report.GetUnsteady() {
 		t.steady += by
 	}
+	t.addProof(s, by)
 	if slices.ContainsFunc(s.report.GetSignals(), lostItsResult) {
 		t.unclear += by
 	}

@@ -17,7 +17,7 @@ func Copy(n *v1.Node) *v1.Node {
 		Ahead: n.GetAhead(), HostFreeze: n.GetHostFreeze(), Supersedes: n.GetSupersedes(), Unconfirmed: n.GetUnconfirmed(), LocalData: n.GetLocalData(),
 		Process: n.GetProcess(), Address: n.GetAddress(), SecondAgent: n.GetSecondAgent(), RenamedTo: n.GetRenamedTo(), Trust: n.GetTrust(),
 		HostMembers: n.GetHostMembers(), BootId: n.GetBootId(), Daemons: n.GetDaemons(), QueueMove: n.GetQueueMove(), NeedsPool: n.GetNeedsPool(),
-		UserGroups: n.GetUserGroups(), KeptServices: n.GetKeptServices(), MissedHeartbeats: n.GetMissedHeartbeats(),
+		UserGroups: n.GetUserGroups(), KeptServices: n.GetKeptServices(), MissedHeartbeats: n.GetMissedHeartbeats(), Unproven: n.GetUnproven(),
 	}
 }
 

@@ -16,9 +16,10 @@ import (
 
 // cluster is what the members say at one moment.
 type cluster struct {
-	traffic *v1.Traffic
-	open    map[door]bool
-	nodes   map[string]*v1.Node
+	traffic   *v1.Traffic
+	balancers []*v1.Balancer
+	open      map[door]bool
+	nodes     map[string]*v1.Node
 	// places has the owners of each account's group, by address. It is empty without `users`.
 	places map[string][]*v1.UserPlace
 }
@@ -35,7 +36,10 @@ func (v *Verifier) readCluster(ctx context.Context, members grpc.ClientConnInter
 		return cluster{}, err
 	}
 	traffic := backends.GetTraffic()
-	c := cluster{traffic: traffic, open: openDoors(traffic), nodes: make(map[string]*v1.Node), places: make(map[string][]*v1.UserPlace)}
+	c := cluster{
+		traffic: traffic, balancers: backends.GetBalancers(), open: openDoors(traffic),
+		nodes: make(map[string]*v1.Node), places: make(map[string][]*v1.UserPlace),
+	}
 	for _, n := range nodes.GetNodes() {
 		c.nodes[n.GetId()] = n
 	}
@@ -50,12 +54,12 @@ func (v *Verifier) readCluster(ctx context.Context, members grpc.ClientConnInter
 	return c, nil
 }
 
-// openDoors returns the services of users that get clients.
+// openDoors returns the services of users that are tested.
 func openDoors(traffic *v1.Traffic) map[door]bool {
 	open := make(map[door]bool)
 	for _, b := range traffic.GetBackends() {
 		for _, s := range b.GetServers() {
-			if s.GetGetsClients() && slices.Contains(plan.Services(), b.GetService()) {
+			if plan.IsTested(s) && slices.Contains(plan.Services(), b.GetService()) {
 				open[door{s.GetNode(), b.GetService()}] = true
 			}
 		}

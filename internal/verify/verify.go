@@ -91,7 +91,7 @@ func (v *Verifier) Round(ctx context.Context, members grpc.ClientConnInterface) 
 	if err != nil {
 		return nil, err
 	}
-	paths, failure := v.try(ctx, before.traffic)
+	paths, failure := v.try(ctx, before)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -129,9 +129,11 @@ func (v *Verifier) remember(paths []*path) {
 }
 
 // try does the work of all accounts, or returns why the round has stopped.
-func (v *Verifier) try(ctx context.Context, traffic *v1.Traffic) ([]*path, error) {
+func (v *Verifier) try(ctx context.Context, c cluster) ([]*path, error) {
 	accounts := slice.Map(v.config.Accounts, Account.planned)
-	targets, err := plan.Make(traffic, accounts, v.config.Plan)
+	options := v.config.Plan
+	options.Balancers = c.balancers
+	targets, err := plan.Make(c.traffic, accounts, options)
 	if err != nil {
 		return nil, err
 	}

@@ -265,6 +265,7 @@ func metricsOf(t *testing.T) string {
 
 		ScaledPools: []*v1.PoolSize{{Pool: "mx", Size: 3, Needed: 7, Missing: 2}},
 		Verifiers:   []*v1.VerifierStatus{{Name: "office", Ok: true}},
+		Balancers:   []*v1.Balancer{{Name: "lb-1", State: v1.BalancerState_BALANCER_STATE_WORKS}},
 	}
 	for _, n := range p.status.GetNodes() {
 		n.Services = []string{"imap"}

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -176,7 +177,7 @@ func TestASpareThatStaysSickIsDoneOnlyIfItIsCordoned(t *testing.T) {
 		s.start(settingsOf(maintenance.Reboot, 1))
 		s.stopsFor("n5", health.IdleCheck)
 		why := s.entry("n5").GetFailure().GetDetails()[0]
-		if len(notices) != 1 || notices[0] != reasons.Key(why) || why.GetDetails()[0].GetCode() != reasons.SpareMustPass {
+		if !slices.Equal(notices, []string{reasons.Key(why), reasons.NoTestAccount}) || why.GetDetails()[0].GetCode() != reasons.SpareMustPass {
 			t.Errorf("the plan says %q, and the bake %v", notices, why)
 		}
 		s.Must(fsm.Command(&storev1.CordonNode{Id: "n5", Cordoned: true}))

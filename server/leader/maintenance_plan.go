@@ -24,6 +24,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/scale"
 	"roster/server/leader/stop"
+	"roster/server/status/review"
 )
 
 // PlanMaintenance returns the order of the nodes, the longest time, and what is against a start.
@@ -73,6 +74,9 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	plan.LongestDuration = durationpb.New(longest)
 	plan.ExpectedDuration = durationpb.New(expected / time.Duration(max(1, min(int(settings.GetMaxNodes()), len(nodes)))))
 	plan.Notices = slices.Concat(plan.GetNotices(), after.drainWarnings(plan.GetNodes(), figures), taskreload.NoticesOfDrains(nodes...))
+	if !review.In(state).AnyTests(now) {
+		plan.Notices = append(plan.Notices, reasons.New(reasons.NoTestAccount))
+	}
 	return plan
 }
 

@@ -16,6 +16,7 @@ import (
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
 	"roster/server/leader/stop"
+	"roster/server/status/review"
 )
 
 const (
@@ -206,11 +207,15 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 		if why := v.hold(n); why != nil {
 			return verdict{waiting: why}
 		}
+		unproven := review.DrainProofs(v.state, v.now).Holds(n)
+		if unproven.GetCode() == reasons.ProofPending { // its drain has not begun, so no time runs
+			return verdict{waiting: unproven}
+		}
 		serves := func(a *v1.Assignment) bool { return a.GetWanted() == v1.Wanted_WANTED_SERVING }
 		serving := slice.Map(slice.Filter(n.GetAssignments(), serves), (*v1.Assignment).GetService)
 		late := reasons.New(reasons.DrainTookTooLong, "node", n.GetId(), "serving", reasons.List(serving))
-		late = reasons.With(late, unreachable(n), node.Ending(n).Reason(n.GetId()))
-		waits := verdict{timed: true, waiting: v.offlineUsers(), late: reasons.With(late, whyMailStays(e, n)...), move: v.nextMove(e, n)}
+		late = reasons.With(late, unreachable(n), unproven, node.Ending(n).Reason(n.GetId()))
+		waits := verdict{timed: true, waiting: cmp.Or(v.offlineUsers(), unproven), late: reasons.With(late, whyMailStays(e, n)...), move: v.nextMove(e, n)}
 		if !fsm.MailHoldsWork(n) || maintenance.KeepsQueue(n) {
 			waits.overtime = v.usersOvertime(n)
 		}

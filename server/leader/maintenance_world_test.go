@@ -190,7 +190,11 @@ func (s *site) until(d time.Duration, done func() bool) bool {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var leading sync.WaitGroup
 	leading.Go(func() {
-		_ = New(Config{Machine: s.Machine, Proposer: s, Caller: "roster://test/member/m1", Now: s.now}).Maintain(ctx, s.view, s)
+		loop := New(Config{Machine: s.Machine, Proposer: s, Caller: "roster://test/member/m1", Now: s.now})
+		var proving sync.WaitGroup
+		defer proving.Wait()
+		proving.Go(func() { _ = loop.FollowProofs(ctx) })
+		_ = loop.Maintain(ctx, s.view, s)
 	})
 	defer leading.Wait()
 	defer cancel()

@@ -56,12 +56,12 @@ func (l *Loop) advance(ctx context.Context, state *fsm.State, view rollout.View,
 	}
 }
 
-// waits reports whether a whole step must wait. It removes the moves that wait for balancers.
+// waits reports whether a whole step must wait. It removes the moves that wait for balancers or proofs.
 func (l *Loop) waits(state *fsm.State, view rollout.View, step *rollout.Step, clock time.Time) bool {
 	if l.waitsForUnheard(state, view, *step, clock) || step.WaitForBalancers(view) && len(step.Moves) == 0 {
 		return true
 	}
-	if step.SpareBalancers(view, review.Balancers(state, view.Now)) && len(step.Moves) == 0 {
+	if review.HoldDrains(step, view, state) && len(step.Moves) == 0 {
 		return true
 	}
 	return (len(step.Moves) > 0 || partsDiffer(state, step.Parts)) && l.waitsForReturning(state, view.Now)

@@ -5,12 +5,15 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"roster/fsm/whatif"
 	"roster/proto/pause"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 	"roster/server/rpc/rpcerror"
+	"roster/server/status"
 	"roster/server/traffic/backends"
 	"roster/server/trust/auth"
 )
@@ -30,7 +33,7 @@ func (b *backendServer) GetBackends(ctx context.Context, r *v1.GetBackendsReques
 	if err != nil {
 		return nil, err
 	}
-	return &v1.GetBackendsResponse{Traffic: b.backends().Answer(state), Index: state.Index()}, nil
+	return &v1.GetBackendsResponse{Traffic: b.backends().Answer(state), Index: state.Index(), Balancers: status.Balancers(state)}, nil
 }
 
 // WatchBackends implements BackendService. It looks after each pause, because weights also change
@@ -66,14 +69,18 @@ func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRenderer
 	}
 	command := &storev1.ReportRenderer{
 		Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable(), PlainToNodes: r.GetPlainToNodes(), Risks: r.GetRisks(),
-		Addresses: r.GetAddresses(),
+		Addresses: r.GetAddresses(), Ports: r.GetPorts(), Disabled: r.GetDisabled(),
 	}
 	b.Machine.State().DropNewerFields(command)
 	result, err := b.Leader.writeOnce(ctx, command)
 	if err != nil {
 		return nil, err
 	}
-	return &v1.ReportRendererResponse{Index: result.GetIndex()}, nil
+	answer := &v1.ReportRendererResponse{Index: result.GetIndex()}
+	if len(command.GetPorts()) > 0 {
+		answer.Interval = durationpb.New(leader.RendererInterval)
+	}
+	return answer, nil
 }
 
 // ForgetRenderer implements BackendService.

@@ -27,6 +27,8 @@ type LeaderClient struct {
 
 	// Planner checks commands while this member leads. The leader's loop should use it too.
 	Planner leader.Planner
+	// Renderers hears the reports of renderers while this member leads.
+	Renderers leader.Renderers
 	// Clock is the member's wall clock. Nil: time.Now.
 	Clock func() time.Time
 
@@ -127,6 +129,11 @@ const maxPlanAttempts = 5
 // may need the operator's consent, the leader first plans it. It does so for one
 // command at a time: planning may take long, and other writes must not wait for it.
 func (l *LeaderClient) ProposeHere(ctx context.Context, envelopes []*storev1.Envelope) ([]*storev1.Result, error) {
+	if len(envelopes) == 1 && envelopes[0].GetCommand().GetReportRenderer() != nil {
+		if state := l.machine.State(); l.Renderers.Repeats(state, envelopes[0], l.timeOf(state)) {
+			return []*storev1.Result{{Index: state.Index()}}, nil
+		}
+	}
 	if !needPlan(envelopes) {
 		return l.raft.Propose(ctx, envelopes)
 	}

@@ -95,7 +95,9 @@ func (c *agentSession) send(ctx context.Context) error {
 	if c.acked == nil {
 		return nil
 	}
-	if len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) || answersChanged(all, node, c.acked) || c.watchChanged(all) {
+	clientsChange := len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) ||
+		!slices.Equal(c.hub.untestedServices(state, node), c.acked.GetAwaitsTest())
+	if clientsChange || answersChanged(all, node, c.acked) || c.watchChanged(all) {
 		return c.write(c.ack(all, node, c.acked.GetSequence()))
 	}
 	return nil
@@ -154,12 +156,12 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
 		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
-		Refused: c.hub.refusedServices(all.state, n),
+		Refused: c.hub.refusedServices(all.state, n), AwaitsTest: c.hub.untestedServices(all.state, n),
 		Weights: map[string]uint32{}, NormalWeights: map[string]uint32{}, Covering: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
 		QueueMove: node.RunningQueueMove(n), QueueTarget: queueTarget(all.state, n), QueueSources: c.hub.queueSources(all.state, n),
 	}
-	if refuses := len(c.acked.GetRefused()) > 0; refuses != c.refuses {
+	if refuses := len(c.acked.GetRefused())+len(c.acked.GetAwaitsTest()) > 0; refuses != c.refuses {
 		c.refuses = refuses
 		c.hub.noteRefusal(c.entry, refuses)
 	}
@@ -215,6 +217,14 @@ func (h *Hub) refusedServices(state *fsm.State, n *v1.Node) []*v1.RefusedService
 }
 
 // noteRefusal records whether an agent was told to refuse clients.
+// untestedServices returns the value of HeartbeatAck.awaits_test. Without a leader, no test could end the wait.
+func (h *Hub) untestedServices(state *fsm.State, n *v1.Node) []string {
+	if len(n.GetUnproven()) == 0 || !h.cfg.HasLeader() {
+		return nil
+	}
+	return h.cfg.Backends.Recent(state).Untested(n)
+}
+
 func (h *Hub) noteRefusal(l *sessionEntry, refuses bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

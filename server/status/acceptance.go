@@ -99,7 +99,7 @@ func (t *sources) senders() []*problem {
 
 func closedForCertificate(n *v1.Node, rule *whatif.Traffic) (all []*v1.Reason) {
 	for _, service := range failingFor(n, health.Certificate) {
-		if node.CountsForFloor(n, service) && !rule.GetsClients(n, service) {
+		if node.CountsForFloor(n, service) && !rule.GetsClients(n, service) && !rule.AwaitsTest(n, service) {
 			all = append(all, reasons.New(reasons.GetsNoClients, "service", service, "node", n.GetId(), "certificate", "true"))
 		}
 	}

@@ -39,14 +39,15 @@ func (t *sources) hasServed(g health.Group) bool {
 	if g.Store == "" && t.s.GetServices()[g.Service].GetFloorInForce() > 0 {
 		return true
 	}
+	isNew := t.isNewService(g.Service)
 	for _, left := range t.in.State.FormerPlaces() {
-		if g.MayBeIn(health.GroupAt(left.GetNode(), left.GetService(), left.GetStore())) {
+		if !isNew && g.MayBeIn(health.GroupAt(left.GetNode(), left.GetService(), left.GetStore())) {
 			return true
 		}
 	}
 	// A drained node no longer shows what it served, but only the nodes of a pool had its services.
 	wasInAPool := func(n *v1.Node) bool {
-		return isDrained(n) && slices.ContainsFunc(t.f.traffic.Topology.GetPools(), func(p *v1.Pool) bool {
+		return !isNew && isDrained(n) && slices.ContainsFunc(t.f.traffic.Topology.GetPools(), func(p *v1.Pool) bool {
 			return slices.Contains(p.GetServices(), g.Service) && eligible.Selects(p)(n)
 		})
 	}
@@ -54,4 +55,12 @@ func (t *sources) hasServed(g health.Group) bool {
 		hasEndedItsStart := node.StillRuns(n, g.Service) && !health.Of(n, g.Service).Sick
 		return g.MayBeOn(n) && (node.WasReady(n, g.Service) || hasEndedItsStart || wasInAPool(n))
 	})
+}
+
+// isNewService reports whether the present topology has added a service, and has not placed it yet. An earlier
+// topology may have had it, but the operator has ended it since.
+func (t *sources) isNewService(service string) bool {
+	before := t.in.State.Revision(t.in.State.Topology().GetRevision() - 1)
+	has := func(p *v1.Pool) bool { return slices.Contains(p.GetServices(), service) }
+	return before != nil && !slices.ContainsFunc(before.GetTopology().GetPools(), has) && t.s.GetServices()[service].GetFloorInForce() == 0
 }

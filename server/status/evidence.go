@@ -1,9 +1,11 @@
 package status
 
 import (
+	"slices"
 	"time"
 
 	"roster/fsm"
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/review"
@@ -48,8 +50,11 @@ func (t *sources) evidence() []*problem {
 	all := some(t.f.outside.faults, func(r *v1.Reason) *problem {
 		p := fault(r)
 		p.Effects = t.onlyOfClients(p.Effects)
-		if r.GetCode() == reasons.BalancerCannotUse {
-			p.Follows(rendererOf(r.GetArgs()["name"])...) // it may run an old file, or its report may be old
+		switch args := r.GetArgs(); r.GetCode() {
+		case reasons.BalancerCannotUse: // it may run an old file, or its report may be old
+			p.Follows(balancerOf(args["name"])...).Follows(rendererOf(args["name"])...)
+		case reasons.VerifyFails:
+			t.explainFailedTest(p)
 		}
 		return p
 	})
@@ -57,4 +62,27 @@ func (t *sources) evidence() []*problem {
 		all = append(all, note(why).Is(canaryOrPause))
 	}
 	return append(all, some(t.f.outside.untried, note)...)
+}
+
+// explainFailedTest links the failure of a verifier to what else is known about it.
+func (t *sources) explainFailedTest(p *problem) {
+	p.Follows(balancerOf(p.Cause.GetArgs()["via"])...)
+	if onTrial := t.onTrialFor(p.Cause); len(onTrial) > 0 {
+		p.Effects = present(reasons.New(reasons.EffectNone))
+		p.Follows(failedTestOn(onTrial...)...)
+		return
+	}
+	p.Follows(failedTestOn(explain.Nodes(p.Cause)...)...)
+	if !slices.ContainsFunc(explain.Services(p.Cause), t.passesSomewhere) { // a drain would not help
+		p.Cause.Args["everywhere"] = reasons.Flag(true)
+	}
+}
+
+// passesSomewhere reports whether a service has a ready node on which no verifier's test fails.
+func (t *sources) passesSomewhere(service string) bool {
+	return slices.ContainsFunc(t.s.GetServices()[service].GetNodes(), func(id string) bool {
+		return !slices.ContainsFunc(t.f.outside.faults, func(r *v1.Reason) bool {
+			return explain.Is(r, reasons.VerifyFails) && slices.Contains(explain.Services(r), service) && slices.Contains(explain.Nodes(r), id)
+		})
+	})
 }

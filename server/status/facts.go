@@ -28,6 +28,7 @@ type facts struct {
 	standIns map[string]map[string]string
 	// placedStandIns has the same stand-ins, with their reasons.
 	placedStandIns []*v1.StandIn
+	slots          []*v1.Slot
 	// refilled is the result of the function refilled.
 	refilled map[string]int
 	// poolsWithSpares is the result of the function poolsWithSpares.
@@ -81,13 +82,13 @@ func (f *facts) addNextStep(s *v1.Status, in Input, at cachedPlacement) {
 		}
 	}
 	f.standIns, f.refilled, f.withoutNode = at.target.StandInServices(), at.refilled, at.withoutNode
-	f.placedStandIns = at.target.StandIns
+	f.placedStandIns, f.slots = at.target.StandIns, at.target.Slots
 	f.poolsWithSpares, f.shortUndrained, f.emptyPlaces = at.poolsWithSpares, at.shortUndrained, at.emptyPlaces
 	view := in.cluster().Rollout(in.effective(), at.target)
 	step := rollout.Next(view)
 	f.moves, f.held = step.Moves, step.Held
 	step.WaitForBalancers(view)
-	step.SpareBalancers(view, review.Balancers(in.State, view.Now))
+	review.HoldDrains(&step, view, in.State)
 	waiting := slices.DeleteFunc(slices.Clone(step.Waiting), leftToOperator)
 	f.waiting = slices.DeleteFunc(slices.Clone(waiting), f.hasOtherSource)
 	s.Settled = f.settled(s, in, waiting)

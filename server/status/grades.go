@@ -7,7 +7,6 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/whatif"
 	"roster/internal/health"
-	"roster/internal/node"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
@@ -35,9 +34,8 @@ func HealthNotGood(n *v1.Node) (all []*v1.ServiceHealth) {
 // briefHealth returns the health of a service with only the signal that gives the grade. That keeps an answer
 // about thousands of nodes small.
 func briefHealth(n *v1.Node, service string) *v1.ServiceHealth {
-	h := health.Of(n, service)
-	out := &v1.ServiceHealth{Service: service, Grade: h.Grade.Proto(), Idle: node.Assignment(n, service) == nil, KnownToWork: h.KnownToWork}
-	if h.Grade != health.Good {
+	out := health.Summary(n, service)
+	if out.GetGrade() != health.Good.Proto() {
 		out.Signals = []*v1.Signal{health.Worst(n, service)}
 	}
 	return out

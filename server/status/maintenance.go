@@ -21,7 +21,10 @@ func (t *sources) maintenance() (all []*problem) {
 		if m.GetState() == maintenance.Stopped {
 			summary = t.stoppedMaintenance
 		}
-		all = append(present(t.overdue(m), summary(m)), notes(maintenance.NoCaller(m))...)
+		all = present(t.overdue(m), summary(m))
+		if t.in.Leader != "" { // without a leader, no call is recorded
+			all = append(all, notes(maintenance.NoCaller(m))...)
+		}
 	}
 	if open := t.nodeIDs(t.leftOpen); len(open) > 0 {
 		all = append(all, note(reasons.New(reasons.GrantLeftOpen, "actor", t.in.State.Maintenance().GetActor(), "granted", reasons.List(open))))

@@ -25,7 +25,10 @@ func rendererProblems(state *fsm.State, now time.Time) []*problem {
 			all = append(all, reasons.With(reasons.New(reasons.RendererFailing, "name", r.GetName()), reasons.Quote(r.GetFailure())))
 		}
 	}
-	return some(all, func(r *v1.Reason) *problem { return fault(r).Is(rendererOf(r.GetArgs()["name"])...) })
+	return some(all, func(r *v1.Reason) *problem {
+		name := r.GetArgs()["name"]
+		return fault(r).Is(rendererOf(name)...).Follows(balancerOf(name)...)
+	})
 }
 
 // zone returns what is wrong with the DNS zone and its secondaries.

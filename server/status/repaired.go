@@ -60,7 +60,7 @@ func (t *sources) afterRepair(failure *v1.Reason) *v1.Reason {
 		if !wasSick {
 			continue
 		}
-		if n := t.in.State.Node(args["node"]); node.Live(n) && health.Of(n, args["service"]).KnownToWork {
+		if n := t.in.State.Node(args["node"]); node.Live(n) && health.Of(n, args["service"]).CheckPasses {
 			return reasons.With(bare(failure), reasons.New(reasons.CheckPassesAgain, "service", args["service"], "node", n.GetId()))
 		}
 	}

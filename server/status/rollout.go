@@ -31,7 +31,7 @@ func Rollout(in Input) *v1.Rollout {
 	view := cluster.Rollout(top, target)
 	step := rollout.Next(view)
 	step.WaitForBalancers(view)
-	step.SpareBalancers(view, review.Balancers(state, view.Now))
+	review.HoldDrains(&step, view, state)
 	return rolloutOf(in, target, step.Waiting)
 }
 

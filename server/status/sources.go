@@ -32,12 +32,12 @@ func problemsOf(s *v1.Status, in Input, f facts) problems.List {
 		t.usersWithoutNode(), t.maintenance(), t.plannedOutages(),
 
 		seriesConflicts(f.nodes),
-		t.members(), t.missingAuthority(), t.readableKeys(),
+		t.failedBalancers(), t.members(), t.missingAuthority(), t.readableKeys(),
 		t.lossesOfNodes(), t.agents(), t.identities(),
-		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.evidence(), t.repairWait(), t.traffic(),
+		t.floors(), t.failingServices(), t.impairedServices(), t.sickDrainedNodes(), t.unprovenNodes(), t.evidence(), t.repairWait(), t.traffic(),
 		t.userFaults(), t.certificates(), t.senders(), t.mixedUsers(), t.guessedStores(), t.mixedNames(),
 		t.notices(), pushProblems(f.nodes), rendererProblems(in.State, in.Now),
-		trustedBalancers(f.nodes, in.State.Renderers()), balancerRisks(in.State), t.zone(),
+		trustedBalancers(f.nodes, in.State.Renderers()), balancerRisks(in.State), t.disabledServers(), t.zone(),
 		t.shortages(), t.emptyPlaces(),
 
 		notes(s.GetRollout().GetReverted()), t.standInProblems(), t.sizes(), t.overloadedNodes(), t.unevenSessions(),
@@ -71,7 +71,9 @@ var (
 	standInOn      = keys("stand-in for a loss")
 	guardOf        = keys("guard of")
 	certificateOf  = keys("certificate of")
+	balancerOf     = keys("balancer")
 	rendererOf     = keys("renderer")
+	failedTestOn   = keys("failed test")
 	unreachedOf    = keys("unreached member")
 	offlineAt      = keys("users offline at")
 	usersWaitFor   = keys("users wait for")

@@ -65,7 +65,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	}
 	markOutages(s, in)
 	found := c.factsOf(s, in, nodes)
-	s.Verifiers = found.outside.verifiers
+	s.Verifiers, s.Balancers = found.outside.verifiers, Balancers(in.State)
 	s.MailCertificateWarnings = certificateWarnings(nodes)
 	s.OfflineUserGroups = uint32(found.users.Offline)
 	if in.effective() != nil {

@@ -68,6 +68,11 @@ func (s *Service) refusal() *v1.RefusedService {
 // isNeeded reports whether the last acknowledgement gives the service its full weight despite a fault.
 func (s *Service) isNeeded() bool { return slices.Contains(s.m.ack.GetNeeded(), s.name()) }
 
+// awaitsTest reports whether members keep clients away until a verifier has tested the service. Its gate stays open.
+func (s *Service) awaitsTest() bool {
+	return slices.Contains(s.m.ack.GetAwaitsTest(), s.name()) && time.Since(s.m.acked) < decide.ConfirmedFor
+}
+
 func (s *Service) standing() decide.Standing {
 	return decide.Standing{
 		Claim: s.claim, Report: s.report, Refusal: s.refusal(), Confirmed: s.m.acked,
@@ -98,7 +103,7 @@ func (s *Service) AnswerBalancer(goal decide.Goal) balancer.Answer {
 	s.m.mu.Lock()
 	defer s.m.mu.Unlock()
 	switch is := s.admit(goal).Admission; {
-	case is == decide.Leaves, is == decide.Refused:
+	case is == decide.Leaves, is == decide.Refused, is == decide.Takes && s.awaitsTest():
 		return balancer.Answer{State: balancer.Drain}
 	case is == decide.Takes && !s.mayRefuse(): // the gate opens first
 		return balancer.Answer{State: balancer.Ready, Weight: s.weight()}

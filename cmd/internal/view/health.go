@@ -69,6 +69,8 @@ func healthText(n *v1.Node, h *v1.ServiceHealth) string {
 	switch {
 	case isReady && node.Assignment(n, h.GetService()).GetWanted() == v1.Wanted_WANTED_DRAINING:
 		return "draining" + warning
+	case isReady && !h.GetIdle() && h.GetUnproven():
+		return state + ", unproven"
 	case !h.GetIdle():
 		return state
 	case !isReady:

@@ -34,6 +34,7 @@ func Status(look Look, s *v1.Status, all bool) string {
 		fmt.Fprintf(&rest, "%s %s\n", look.Paint.Dim("Survives the loss of:"), line)
 	}
 	spares(&rest, look, s.GetSpares(), all)
+	balancers(&rest, look, s.GetBalancers())
 	lastDeliveries(&rest, look, s)
 	if !all {
 		fmt.Fprintf(&rest, "%s: `roster status --all`\n", hostCounts(s))

@@ -52,6 +52,7 @@ const (
 	Deadline       Excuse = "deadline"
 	GradualEnd     Excuse = "gradual-end"
 	ProxyHeader    Excuse = "proxy-header"
+	Untested       Excuse = "untested"
 	OldSchema      Excuse = "old-schema"
 	OperatorHolds  Excuse = "operator-holds"
 	OpenOrder      Excuse = "open-order"
@@ -115,6 +116,7 @@ var Excuses = map[Excuse]struct {
 	Deadline:       {0, "while the deadline of a drain has passed"},
 	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},
 	ProxyHeader:    {arrives, "while nodes need a PROXY header that the path does not send"},
+	Untested:       {arrives, "while a changed service awaits a verifier's test, which needs its open gate"},
 	OldSchema:      {arrives, "while --max-schema keeps the cluster below schema 3; for incidents, below 4, and for their other effects, below 6"},
 	OperatorHolds:  {arrives, "while a freeze, drain, cordon, grant, policy or `mode: observe` forbids it"},
 	OpenOrder:      {0, "while an order that approves such a move is open"},

@@ -160,6 +160,8 @@ type Instance struct {
 	Hangs, StoreHangs bool
 	// Unguarded is true for a Dovecot that greets, but must get no clients without its guard or its files.
 	Unguarded bool
+	// AwaitsTest is true if it was changed, and a verifier must still test it.
+	AwaitsTest bool
 	// Standby is true for a task that could work, and is switched off.
 	Standby bool
 	// Expired is true if clients that check its certificate fail. State is what the others find.

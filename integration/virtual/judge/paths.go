@@ -31,6 +31,7 @@ func (c *checker) pathDiffers(a, list Attempt, node string) {
 		c.lacksHeader(a.Client),
 		c.while(Unheard, key, c.guesses(list)),
 		c.while(OperatorHolds, key, h.Observes && a.Path == Gate),
+		c.while(Untested, key, h.Services[a.Service].AwaitsTest && a.Path == Gate && slices.Contains(a.Targets, node)),
 		c.given(FaultyHost, a.Path == Gate && c.relapses[Start{node, a.Service}].ever > 2 && slices.Contains(a.Targets, node)), // open until it fails again
 		c.oldSchema.only(a.NoName),
 	) {

@@ -55,13 +55,15 @@ type Options struct {
 	Via []string
 	// Ports has their ports by the names of a balancer's backends, such as imap-tls. 0 leaves one out.
 	Ports map[string]uint16
+	// Balancers are those that the members know.
+	Balancers []*v1.Balancer
 	// TLSNames replaces the names for which the certificates of nodes are verified.
 	TLSNames []string
 }
 
 // Target is one endpoint with one account.
 type Target struct {
-	// Exactly one of Node and Via is set.
+	// Exactly one of Node and Via is set. Via is a public address, or the name of a balancer.
 	Node, Via string
 	Service   string
 	Endpoint  *v1.Endpoint
@@ -104,7 +106,7 @@ func Make(traffic *v1.Traffic, accounts []Account, o Options) ([]Target, error) 
 	var targets []Target
 	for _, b := range traffic.GetBackends() {
 		if slices.Contains(Services(), b.GetService()) && slices.ContainsFunc(b.GetServers(), isInUse) {
-			targets = slices.Concat(targets, ofNodes(b), o.ofPublicAddresses(b))
+			targets = slices.Concat(targets, ofNodes(b), o.ofPublicAddresses(b), o.ofBalancers(b))
 		}
 	}
 	if len(targets) == 0 {
@@ -125,7 +127,10 @@ func isInUse(s *v1.BackendServer) bool {
 	return s.GetGetsClients() || s.GetVerdict() != v1.Verdict_VERDICT_UNSPECIFIED
 }
 
-// ofNodes returns the targets on the nodes that get clients. If none does, it names those that
+// IsTested reports whether a verifier tests a server: it gets clients, or will once it has passed.
+func IsTested(s *v1.BackendServer) bool { return s.GetGetsClients() || s.GetAwaitsTest() }
+
+// ofNodes returns the targets on the nodes that are tested. If none gets clients, it names those that
 // should, so that a lost service does not look like a success.
 func ofNodes(b *v1.Backend) (targets []Target) {
 	served := slices.ContainsFunc(b.GetServers(), (*v1.BackendServer).GetGetsClients)
@@ -134,7 +139,7 @@ func ofNodes(b *v1.Backend) (targets []Target) {
 		switch {
 		case !served:
 			targets = append(targets, t.blockedBy(v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT, "no node gets the clients of "+b.GetName()))
-		case !s.GetGetsClients():
+		case !IsTested(s):
 		case len(s.GetEndpoints()) == 0:
 			targets = append(targets, t.blockedBy(v1.VerifyObstacle_VERIFY_OBSTACLE_UNSUPPORTED, "the agent's config names no endpoint"))
 		default:

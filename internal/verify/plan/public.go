@@ -13,12 +13,8 @@ import (
 // ofPublicAddresses returns the targets by which users reach a backend through a balancer.
 func (o Options) ofPublicAddresses(b *v1.Backend) (targets []Target) {
 	var behind []*v1.Endpoint
-	path := ""
 	for _, s := range b.GetServers() {
 		behind = append(behind, s.GetEndpoints()...)
-	}
-	if len(behind) > 0 {
-		path = behind[0].GetPath()
 	}
 	for _, tls := range []v1.Tls{v1.Tls_TLS_NONE, v1.Tls_TLS_IMPLICIT} {
 		port := o.publicPort(b, behind, tls == v1.Tls_TLS_IMPLICIT)
@@ -26,11 +22,42 @@ func (o Options) ofPublicAddresses(b *v1.Backend) (targets []Target) {
 			continue
 		}
 		for _, via := range o.Via {
-			e := &v1.Endpoint{Host: via, Port: uint32(port), Tls: tls, Path: path}
+			e := &v1.Endpoint{Host: via, Port: uint32(port), Tls: tls, Path: pathOf(b)}
 			targets = append(targets, Target{Via: via, Service: b.GetService(), Endpoint: e, store: storeOf(b)})
 		}
 	}
 	return targets
+}
+
+// ofBalancers returns the targets at the open ports of the balancers that the members know. Status says by itself
+// if a port is not open.
+func (o Options) ofBalancers(b *v1.Backend) (targets []Target) {
+	for _, balancer := range o.Balancers {
+		var ports []*v1.Endpoint
+		for _, p := range balancer.GetPorts() {
+			if p.GetBackend() != b.GetName() || p.GetHost() == "" || p.GetState() != v1.PortState_PORT_STATE_OPEN {
+				continue
+			}
+			e := &v1.Endpoint{Host: p.GetHost(), Port: p.GetPort(), Tls: v1.Tls_TLS_NONE, Path: pathOf(b)}
+			if p.GetImplicitTls() {
+				e.Tls = v1.Tls_TLS_IMPLICIT
+			}
+			ports = append(ports, e)
+		}
+		for _, e := range usersEndpoints(b.GetService(), ports) {
+			targets = append(targets, Target{Via: balancer.GetName(), Service: b.GetService(), Endpoint: e, store: storeOf(b)})
+		}
+	}
+	return targets
+}
+
+func pathOf(b *v1.Backend) string {
+	for _, s := range b.GetServers() {
+		if len(s.GetEndpoints()) > 0 {
+			return s.GetEndpoints()[0].GetPath()
+		}
+	}
+	return ""
 }
 
 // publicPort returns the port of a backend with or without implicit TLS, or 0 if it has none.

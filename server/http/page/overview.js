@@ -20,6 +20,7 @@ export function overview({ headline, status, events, may }, draw) {
       h("div", null,
         survival(status.survival),
         spares(status.spares),
+        balancers(status.balancers),
         h("section", null, h("h2", null, "Members"), members(status.members)),
         h("section", null, h("h2", null, "Events"), recent(events)))),
   ];
@@ -45,6 +46,17 @@ function survival(survives) {
       h("dt", null, "members, at the same time"), h("dd", null, String(survives.members))),
     (survives.any_zone || survives.any_region) && h("p", null, "This assumes that the store survives."),
     survives.unkept.map((reason) => h("p", { class: "warn" }, reason.text)));
+}
+
+const balancerStates = { works: ["works", ""], fails: ["takes no clients", "bad"] };
+
+function balancers(all) {
+  if (!all?.length) return null;
+  return h("section", { id: "balancers" }, h("h2", null, "Balancers"), h("table", { class: "plain" }, h("tbody", null,
+    all.map(({ name, state, ports }) => {
+      const [word, colour] = balancerStates[state] ?? ["not known to work", "dim"];
+      return h("tr", null, h("th", { scope: "row" }, name), h("td", { class: colour }, word), h("td", { class: "dim address" }, ports[0].host));
+    }))));
 }
 
 function members(all) {

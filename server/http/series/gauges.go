@@ -99,6 +99,11 @@ func (g gauges) collect(f Member, s *v1.Status) {
 	g.put("certificates_expiring", "Certificates that end soon or have ended.", float64(len(s.GetExpiringCertificates())))
 	g.put("offline_user_groups", "Groups of Dovecot's users that cannot log in. Each store has 256.", float64(s.GetOfflineUserGroups()))
 	g.put("mail_certificate_warnings", "Nodes with a mail certificate that ends soon, is not valid, or is not loaded.", float64(s.GetMailCertificateWarnings()))
+	for _, b := range s.GetBalancers() {
+		if b.GetState() != v1.BalancerState_BALANCER_STATE_UNSPECIFIED {
+			g.put("balancer_up", "1 if all ports of a balancer take clients.", flag(b.GetState() == v1.BalancerState_BALANCER_STATE_WORKS), "balancer", b.GetName())
+		}
+	}
 	for _, v := range s.GetVerifiers() {
 		g.put("verify_ok", "1 if a verifier reports, and its work has not failed twice in a row.", flag(v.GetOk()), "verifier", v.GetName())
 	}

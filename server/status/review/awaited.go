@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"roster/internal/evidence"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -26,7 +27,7 @@ func (w Work) Awaited(now time.Time) *v1.Reason {
 		}
 		obstacle := cmp.Or(Broken(v, now), obstacleOf(v, p))
 		why := w.reason(reasons.VerifyAwaited, n, "verifier", v.GetName(), "stuck", reasons.Flag(obstacle != nil),
-			"mailbox", reasons.Flag(w.mailboxToOpen(v, n) != nil))
+			"mailbox", reasons.Flag(w.awaitsMailbox(v, n)))
 		if obstacle != nil {
 			return reasons.With(why, withoutFix(obstacle))
 		}
@@ -54,12 +55,19 @@ func (w Work) firstUnproven(v *v1.Verifier) (*v1.Node, *v1.VerifyPath) {
 	return nil, nil
 }
 
+// awaitsMailbox reports whether a node must still open the mailbox of a verifier.
+func (w Work) awaitsMailbox(v *v1.Verifier, n *v1.Node) bool {
+	return slices.ContainsFunc(n.GetAssignments(), func(a *v1.Assignment) bool {
+		return health.AwaitsTest(n, a.GetService()) && w.reports.mustOpenMailbox(v, n, a.GetService())
+	})
+}
+
 // awaitedServices leaves out the services of a node that had ceased to pass before the work. If
 // only the owner of the mailbox was at fault, a node can still be tested as the next owner.
 func (w Work) awaitedServices(v *v1.Verifier, n *v1.Node) []*v1.Assignment {
 	return slice.Filter(n.GetAssignments(), func(a *v1.Assignment) bool {
 		p := evidence.PathOf(v, n.GetId(), a.GetService())
-		lacksOwner := w.knows(evidence.PathKey("missed-owner", v, p)) && !w.mustOpenMailbox(v, n, a)
+		lacksOwner := w.knows(evidence.PathKey("missed-owner", v, p)) && !health.AwaitsTest(n, a.GetService())
 		return evidence.ShouldServe(a) && !w.knows(evidence.PathKey("missed", v, p)) && !lacksOwner
 	})
 }
@@ -69,10 +77,9 @@ func (w Work) proven(v *v1.Verifier, n *v1.Node, a *v1.Assignment) bool {
 	p := evidence.PathOf(v, n.GetId(), a.GetService())
 	changed := moment.Later(w.began, evidence.StartOf(a))
 	hadRound := v.GetRoundTime().AsTime().After(changed)
-	mustOpen := w.mustOpenMailbox(v, n, a)
 	switch last := p.GetLast(); {
-	case mustOpen && (evidence.HasPassed(p) || last.GetOutcome() == evidence.Failed):
-		return p.GetOwnPassTime().AsTime().After(changed)
+	case health.AwaitsTest(n, a.GetService()):
+		return false
 	case evidence.HasPassed(p):
 		return p.GetPassTime().AsTime().After(changed)
 	case last.GetOutcome() == evidence.NotTried && !wasExcused(last): // it has always been out of the verifier's reach

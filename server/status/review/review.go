@@ -1,5 +1,5 @@
 // Package review draws conclusions from the evidence that package evidence lists: whether it holds a
-// canary or a maintenance, which changed nodes must wait for their users, whether a verifier works, and which
+// canary or a maintenance, what an unproven node still needs, whether a verifier works, and which
 // failing domains the agents compare. Apply does not use these rules, so they may change without a schema.
 //
 // The package is pure, and must not know grades, placement or traffic. Begin reading at [In] and [Work].
@@ -18,20 +18,23 @@ import (
 	v1 "roster/proto/roster/v1"
 )
 
-// Reports has the records that evidence comes from, with the questions of this package.
+// Reports has the records that evidence comes from, with the questions of this package. It is for one goroutine.
 type Reports struct {
 	evidence.Reports
-	// owners has the nodes that should have groups of users. It is empty unless a verifier has an account in one.
-	owners []string
+	// owners returns the nodes that should have groups of users.
+	owners func() []string
 }
 
 // In returns the reports in a state.
 func In(s *fsm.State) Reports {
-	r := Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers()}
-	if slices.ContainsFunc(r.Verifiers, func(v *v1.Verifier) bool { return len(v.GetMailboxes()) > 0 }) {
-		r.owners = planner.Cluster(s, s.Effective(), time.Time{}).Users().Owners()
+	var ids []string
+	owners := func() []string {
+		if ids == nil {
+			ids = planner.Cluster(s, s.Effective(), time.Time{}).Users().Owners()
+		}
+		return ids
 	}
-	return r
+	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers(), owners: owners}
 }
 
 // Reasons returns one sentence for each fault, with all nodes and services that share it.

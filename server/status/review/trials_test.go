@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/evidence"
+	"roster/internal/health"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -22,7 +23,8 @@ var testGroup = usergroup.Set{}.With(7).Bytes()
 // and "slow" lets the next round begin before the last word. A round has a letter each for a and b.
 func playWithUsers(history string) *watched {
 	w := play("")
-	w.Nodes, w.owners = []*v1.Node{ready("a", "imap"), ready("b", "imap")}, []string{"a", "b"}
+	owners := []string{"a", "b"}
+	w.Nodes, w.owners = []*v1.Node{ready("a", "imap"), ready("b", "imap")}, func() []string { return owners }
 	for _, n := range w.Nodes {
 		n.Claims.Services[0].Daemon = "dovecot"
 		n.Daemons = []*v1.DaemonReport{{Name: "dovecot", Users: &v1.UserReport{Store: "nfs"}}}
@@ -35,8 +37,11 @@ func playWithUsers(history string) *watched {
 			w.maintenance = &v1.Maintenance{KnownEvidence: w.Known()}
 		case "change":
 			w.Node(id).Assignments[0].ChangeTime, w.changed = timestamppb.New(w.now), append(w.changed, id)
+			w.Node(id).Unproven = []*v1.Unproven{{Service: "imap", ChangeTime: timestamppb.New(w.now), AwaitsTest: true}}
+		case "silence":
+			w.now = w.now.Add(time.Hour)
 		case "door":
-			w.owners = slices.DeleteFunc(w.owners, func(owner string) bool { return owner == id })
+			owners = slices.DeleteFunc(owners, func(owner string) bool { return owner == id })
 		case "owner":
 			table := &v1.UserTable{Store: "nfs", Grouping: v1.Grouping_GROUPING_BY_NAME, Hosts: []*v1.UserHost{{Node: id, Owned: testGroup}}}
 			v.Mailboxes = []*v1.VerifyMailbox{evidence.Locate(nil, testGroup, nil, table, timestamppb.New(w.now))}
@@ -46,11 +51,14 @@ func playWithUsers(history string) *watched {
 			w.imapRound(word, w.now.Add(-slow))
 			slow = 0
 		}
+		for _, n := range w.Nodes {
+			n.Unproven = w.Proofs(w.now).Of(n)
+		}
 	}
 	return w
 }
 
-// imapRound reads the letters as passed, failed after the login, not greeted, and excused.
+// imapRound reads the letters as passed, failed after the login, not greeted, excused, and out of reach.
 func (w *watched) imapRound(letters string, began time.Time) {
 	var results []*v1.VerifyResult
 	for i, letter := range letters {
@@ -59,6 +67,7 @@ func (w *watched) imapRound(letters string, began time.Time) {
 			'f': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_READ},
 			'g': {Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_GREETING},
 			'e': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_NODE_LEFT},
+			'u': {Outcome: evidence.NotTried, Obstacle: v1.VerifyObstacle_VERIFY_OBSTACLE_NO_ACCOUNT},
 		}[letter]
 		r.Service, r.Node, r.Answer = "imap", w.Nodes[i].GetId(), "an error at "+w.Nodes[i].GetId()
 		results = append(results, r)
@@ -81,19 +90,18 @@ func TestAChangedNodeMustOpenTheMailboxItself(t *testing.T) {
 		{"its own pass before the change", "owner-a pp start owner-b change-a pp", waits, "a"},
 		{"a round that began before the move", "owner-b pp start change-a pp owner-a slow pp", waits, "a"},
 		{"the mailbox has gone on", "owner-b pp start change-a owner-a pp owner-b pp", goesOn, ""},
-		{"an excuse after its own pass", "owner-b pp start change-a owner-a pp ee", waits, "a"},
-		{"a failure, and then a pass through it", "owner-b pp start change-a owner-a pp ff owner-b pp", waits, "a"},
+		{"an excuse after its own pass", "owner-b pp start change-a owner-a pp ee", waits, ""},
+		{"a failure, and then a pass through it", "owner-b pp start change-a owner-a ff ff owner-b pp", waits, "a"},
 		{"two failures", "owner-b pp start change-a owner-a ff ff", holds, "a"},
 		{"an owner that the work has not changed fails", "owner-b pp start change-a owner-a pp owner-b ff ff", goesOn, ""},
 		{"two nodes share one account", "owner-b pp start change-a change-b owner-a pp", waits, "b"},
 		{"a node that owns no users", "door-a owner-b pp start change-a pp", goesOn, ""},
-		{"the repair of the owner", "owner-a pp ff start change-a ff ff", goesOn, ""},
+		{"the repair of the owner", "owner-a pp ff start change-a ff ff", goesOn, "a"},
 		{"another node during that repair", "owner-b pp ff start change-a owner-a ff ff", holds, "a"},
 		{"a node without users during that repair", "door-a owner-b pp ff start change-a ff ff", goesOn, ""},
 	} {
-		w, trials := playWithUsers(c.history), map[string]usergroup.Set{}
-		work := w.Maintenance(w.maintenance, w.changed...)
-		work.addTrials(trials)
+		w := playWithUsers(c.history)
+		work, trials := w.Maintenance(w.maintenance, w.changed...), w.trials()
 		got, onTrial := cmp.Or(work.NewFault(), work.Awaited(w.now)).GetCode(), strings.Join(slices.Sorted(maps.Keys(trials)), ",")
 		if got != c.want || onTrial != c.onTrial {
 			t.Errorf("%s: got %q with %q on trial, want %q with %q", c.name, got, onTrial, c.want, c.onTrial)
@@ -101,15 +109,49 @@ func TestAChangedNodeMustOpenTheMailboxItself(t *testing.T) {
 	}
 }
 
-func TestACanaryOfAnotherDaemonMovesNoUsers(t *testing.T) {
-	w, trials := playWithUsers("change-a owner-b pp"), map[string]usergroup.Set{}
-	canary := &v1.Canary{Nodes: []string{"a"}, StartTime: timestamppb.New(w.now)}
-	if w.Canary(canary, nil).addTrials(trials); len(trials) > 0 {
-		t.Errorf("without a start of Dovecot, the trials are %v", trials)
+func TestTheNeedForProofStaysOnTheNode(t *testing.T) {
+	const proven, awaitsTest, failedTest = "proven", "awaits a test", "has failed its test"
+	for history, want := range map[string]string{
+		"owner-b pp change-a pp pp":                    awaitsTest,
+		"owner-b pp change-a owner-a pp":               proven,
+		"owner-b pp change-a owner-a ff":               awaitsTest,
+		"owner-b pp change-a owner-a ff ff":            failedTest,
+		"owner-b pp change-a owner-a ff ff owner-b pp": failedTest,
+		"owner-b pp change-a owner-a ff ff pp":         proven,
+		// No verifier can prove it, and its agent does not see real clients.
+		"owner-b pp change-a silence": proven,
+		"owner-b pp change-a ff ff":   proven,
+		"owner-b pp change-a up":      proven,
+	} {
+		u, got := health.UnprovenOf(playWithUsers(history).Node("a"), "imap"), proven
+		if u.GetFailure() != nil {
+			got = failedTest
+		} else if u.GetAwaitsTest() {
+			got = awaitsTest
+		}
+		if got != want || u != nil && !u.GetAwaitsTest() {
+			t.Errorf("after %s, the node %s (%v), want %s", history, got, u, want)
+		}
 	}
-	w.Node("a").Assignments[0].RestartTime = timestamppb.New(w.now.Add(time.Second))
-	if w.Canary(canary, nil).addTrials(trials); trials["a"] != usergroup.From(testGroup) {
-		t.Errorf("after its restart, the trials are %v", trials)
+}
+
+func TestWithoutAVerifierRealClientsProveANode(t *testing.T) {
+	n, r := ready("a", "imap"), Reports{}
+	for _, step := range []struct {
+		clients  v1.SignalValue
+		unproven bool
+	}{
+		{health.NotApplicable, false}, // it has not been changed
+		{health.False, true},
+		{health.False, true},
+		{health.NotApplicable, true},
+		{health.True, false},
+	} {
+		n.Reports[0].Signals = []*v1.Signal{{Name: "works/clients", Value: step.clients, Config: "readable log"}}
+		n.Unproven = r.Proofs(time.Now()).Of(n)
+		if u := health.UnprovenOf(n, "imap"); (u != nil) != step.unproven || u.GetAwaitsTest() {
+			t.Fatalf("with %v, its entry is %v", step.clients, u)
+		}
 	}
 }
 

@@ -58,12 +58,14 @@ const (
 	BreakFence Verb = "break-fence"
 	SlowFence  Verb = "slow-fence"
 	Retry      Verb = "retry"
-	Wait       Verb = "wait"
-	OldAgent   Verb = "old-agent"
-	ShutDown   Verb = "shut-down"
+	// StopBalancer needs a cluster that is watched from outside.
+	StopBalancer Verb = "stop-balancer"
+	Wait         Verb = "wait"
+	OldAgent     Verb = "old-agent"
+	ShutDown     Verb = "shut-down"
 )
 
-var storyVerbs = []Verb{ShutDown, Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent}
+var storyVerbs = []Verb{ShutDown, Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent, StopBalancer}
 
 // Steps for a cluster with long sessions. They are in no pair.
 const (
@@ -182,6 +184,7 @@ var (
 
 		FailUnseen:   {targets: hosts, most: 3, ways: []string{"now", "by-work"}},
 		BanBalancer:  {targets: hosts, most: 3},
+		StopBalancer: {},
 		StopVerifier: {ways: []string{"restart", "forget"}},
 
 		Drain:        {targets: hosts, most: 2, may: []string{"deadline"}},

@@ -7,7 +7,8 @@ host mail-3 region=a zone=a1
 2s maintain mail-1 mail-2 mail-3 max=1 bake=1s deadline=10s takes=3s
 expect reason MAINTENANCE_STOPPED until=1m
 expect never command mail-2
-expect never clients mail-1 imap list from=1m until=2m
+expect never clients mail-1 imap list from=20s until=2m
+expect never clients mail-1 imap haproxy from=20s until=2m
 -- t1 --
 name: t1
 pools: [{name: mail, services: [imap, smtp-inbound], all: true}]

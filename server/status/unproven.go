@@ -1,0 +1,93 @@
+package status
+
+import (
+	"slices"
+	"time"
+
+	"roster/internal/evidence"
+	"roster/internal/explain"
+	"roster/internal/health"
+	"roster/internal/node"
+	"roster/internal/slice"
+	"roster/internal/users/usergroup"
+	"roster/proto/reasons"
+	v1 "roster/proto/roster/v1"
+	"roster/server/status/problems"
+)
+
+// namedFor is how long status names a service that waits for its first client. Some services have none for days.
+const namedFor = 10 * time.Minute
+
+// unprovenNodes names the ready services that have not done a client's work since their node was changed.
+func (t *sources) unprovenNodes() []*problem {
+	var all []*problem
+	for _, n := range t.f.nodes {
+		for _, u := range n.GetUnproven() {
+			if !health.Working(n, u.GetService()) {
+				continue
+			}
+			if p := t.unproven(n, u); p != nil {
+				p.Alike = problems.Except(p.Cause, "services")
+				all = append(all, p)
+			}
+		}
+	}
+	return problems.Limited(all)
+}
+
+// unproven returns the problem of one service, or nil.
+func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
+	id, service := n.GetId(), u.GetService()
+	if u.GetFailure() != nil {
+		p := fault(reasons.With(reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service), u.GetFailure()))
+		if t.hasNoClients(n, service) {
+			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))
+		}
+		return p.Is(failedTestOn(id)...)
+	}
+	waits := t.f.traffic.AwaitsTest(n, service)
+	isRecent := t.f.now.Sub(evidence.StartOf(node.Assignment(n, service))) < namedFor
+	if !waits && !(isRecent && t.f.traffic.Peers.TriesFewClients(n, service)) {
+		return nil
+	}
+	return note(reasons.New(reasons.NodeUnproven, "nodes", id, "services", service, "test", reasons.Flag(waits)))
+}
+
+// hasNoClients reports whether only a verifier uses a service on a node.
+func (t *sources) hasNoClients(n *v1.Node, service string) bool {
+	return t.f.traffic.AwaitsTest(n, service) && !t.ownsUsers(n)
+}
+
+// ownsUsers reports whether a node has other groups than those of test accounts.
+func (t *sources) ownsUsers(n *v1.Node) bool {
+	r := node.Users(n)
+	if !usergroup.On(r.GetGrouping()) {
+		return false
+	}
+	groups := usergroup.From(r.GetOwned())
+	for _, v := range t.in.State.Verifiers() {
+		groups = groups.Without(usergroup.From(slice.Find(v.GetMailboxes(), (*v1.VerifyMailbox).GetStore, r.GetStore()).GetGroups()))
+	}
+	return !groups.Empty()
+}
+
+// onTrialFor returns the nodes without clients that explain a verifier's failure, or nil if users may fail too. With
+// `users`, each test ends at the owner of the account.
+func (t *sources) onTrialFor(failure *v1.Reason) []string {
+	ids := explain.Nodes(failure)
+	v := slice.Find(t.in.State.Verifiers(), (*v1.Verifier).GetName, failure.GetArgs()["verifier"])
+	if owners := slice.Map(v.GetMailboxes(), (*v1.VerifyMailbox).GetOwnerNode); len(owners) > 0 && failure.GetArgs()["step"] != "connect" && t.onlyVerifierUses(owners) {
+		return owners
+	}
+	if len(ids) > 0 && t.onlyVerifierUses(ids) {
+		return ids
+	}
+	return nil
+}
+
+func (t *sources) onlyVerifierUses(ids []string) bool {
+	return !slices.ContainsFunc(ids, func(id string) bool {
+		n := t.in.State.Node(id)
+		return !slices.ContainsFunc(n.GetUnproven(), func(u *v1.Unproven) bool { return t.hasNoClients(n, u.GetService()) })
+	})
+}
