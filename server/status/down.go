@@ -185,12 +185,16 @@ func (t *sources) atStake(lost []*v1.Node) (all []*v1.Reason) {
 			if len(unreadable(n, t.f.pools[pool])) > 0 {
 				continue // no other node can serve these mailboxes
 			}
+			isGone := node.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now)
+			if isGone && !t.f.short[pool] {
+				continue // another node is about to get the slot
+			}
 			if t.f.refilled[pool] <= 0 {
 				open = append(open, n.GetId())
 				continue
 			}
-			if node.SlotGone(n, t.f.pools[pool], t.f.policy, t.in.Now) {
-				continue // the slot is already being reassigned
+			if isGone {
+				continue // a further slot of the pool is reassigned later
 			}
 			if !t.canAct() {
 				continue

@@ -21,7 +21,7 @@ type standIn struct {
 	since    *timestamppb.Timestamp
 	began    *v1.Reason // why it started, which may no longer be true
 	needed   bool       // by standInNeeded
-	wanted   bool       // it is needed, or a floor still depends on it
+	wanted   bool       // it is needed, a floor still depends on it, or it will get a slot
 }
 
 // standInProblems returns the stand-ins. One that is still needed degrades the cluster.
@@ -109,13 +109,17 @@ func (t *sources) standIns() (standIns []standIn) {
 			row := t.s.GetServices()[a.GetService()]
 			keepsFloor := slices.Contains(row.GetNodes(), n.GetId()) && row.GetReady() <= row.GetFloorInForce()
 			l.needed = l.needed || t.f.standInNeeded(n, a)
-			l.wanted = l.wanted || l.needed || keepsFloor
+			l.wanted = l.wanted || l.needed || keepsFloor || t.f.getsSlot(n, a.GetPool())
 			if a.GetChangeTime().AsTime().Before(l.since.AsTime()) {
 				l.since = a.GetChangeTime()
 			}
 		}
 	}
 	return standIns
+}
+
+func (f *facts) getsSlot(n *v1.Node, pool string) bool {
+	return slices.ContainsFunc(f.slots, func(s *v1.Slot) bool { return s.GetNode() == n.GetId() && s.GetPool() == pool })
 }
 
 // gaps are the services that pools have lost, and the nodes that returned recently.
