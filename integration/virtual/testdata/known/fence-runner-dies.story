@@ -7,7 +7,7 @@ host mail-3 capacity=200 region=a store=a zone=a3
 host mail-4 region=a store=b zone=a4
 host mail-5 region=a store=a zone=a5
 9s power-off mail-1 for=1m16s
-25s power-off mail-3 for=1m15s
+24s power-off mail-3 for=1m15s
 expect event fence.ordered mail-1
 breaks clients/logins/silent
 -- t1 --

@@ -1,6 +1,6 @@
 # Clients ask for the name of their region. When that returns, its clients go back, and the others stay.
 # No weight steers them, so it takes longer.
-cluster imap seed=1 round-trip=200 sessions=400 via=region
+cluster imap seed=2 round-trip=200 sessions=400 via=region
 host mail-1 region=a zone=z1 capacity=150
 host mail-2 region=a zone=z2 capacity=150
 host mail-3 region=b zone=z3 capacity=150

@@ -1,5 +1,4 @@
-# A topology adds a service while a node is drained. Status takes that node for one that has served it, and reports an
-# outage of a service without clients.
+# A topology adds a service while a node is drained. That node has never served it, so status reports no outage.
 cluster imap webdav round-trip=200 seed=1799530066035 sessions=300 via=dns
 host mail-1 region=a store=a zone=a2
 host mail-2 empty=yes region=a store=a zone=a2
@@ -21,7 +20,6 @@ host mail-4 region=b store=a zone=b1
 1m39s pause for=11s how=abort
 1m54s freeze mail-2 for=56s how=service service=imap
 expect cause INCIDENT_MAINTENANCE
-breaks status/overstated/all-fail
 -- t1 --
 name: t1
 pools:
