@@ -107,7 +107,9 @@ func (w *Worker) excuses(p checkpart.Part, spec daemon.Spec) func(context.Contex
 func (w *Worker) attempt() checkpart.Attempt {
 	is := w.host.attempt()
 	is.LastClient, is.FailsBeside = w.meter.LastClient, w.health.FailsBeside
-	is.Answers = func(service string) bool { return w.host.Monitor.StateOf(service) == v1.ServiceState_SERVICE_STATE_SERVING }
+	is.Answers = func(service string) bool {
+		return w.host.Monitor.StateOf(service) == v1.ServiceState_SERVICE_STATE_SERVING
+	}
 	is.MayReplace = func() bool {
 		goal, _ := w.host.Goals.GoalOf(w.name)
 		return goal.AllowsReplacement(w.host.NeverStop)
