@@ -128,11 +128,12 @@ func parseServer(header, row []string) Server {
 	}
 	check := text("check_status")
 	s := Server{
-		Backend: row[0], Name: text("svname"), Sessions: number("scur"), Up: strings.HasPrefix(text("status"), "UP"),
+		Backend: row[0], Name: text("svname"), Sessions: number("scur"), Weight: number("weight"),
+		Up:     strings.HasPrefix(text("status"), "UP") && text("weight") != "0", // an agent drains with that weight
 		Failed: strings.HasPrefix(check, "L") && !strings.Contains(check, "OK"),
 	}
 	s.Unchecked, s.Disabled = s.Up && check == "INI", text("status") == "MAINT"
-	s.Fault, s.Weight = faultOf(s, text), number("weight")
+	s.Fault = faultOf(s, text)
 	s.AgentLost = slices.Contains([]string{"SOCKERR", "L4CON", "L4TOUT", "L7TOUT"}, text("agent_status"))
 	if strings.HasSuffix(text("agent_status"), "TOUT") {
 		s.AgentWait = time.Duration(max(1, number("agent_duration"))) * time.Millisecond
