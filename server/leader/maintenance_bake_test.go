@@ -47,6 +47,20 @@ func TestWorkThatBreaksANodeAfterItsBakeReachesNoOtherNode(t *testing.T) {
 	}
 }
 
+func TestANodeIsUnprovenFromTheStartOfItsWork(t *testing.T) {
+	inSite(t, 5, 0, withASpare, func(s *site) {
+		s.leader = ""
+		s.work = func(id string) v1.MaintenanceOutcome {
+			if health.UnprovenOf(s.Machine.State().Node(id), "imap") == nil {
+				t.Errorf("%s counts as proven during its work", id)
+			}
+			return succeeded
+		}
+		s.start(settingsOf(maintenance.Command, 1))
+		s.awaitState(finished)
+	})
+}
+
 // refusingLogins starts a maintenance whose work leaves each node with unknown health.
 func (s *site) refusingLogins() {
 	s.leader = ""
