@@ -70,9 +70,14 @@ func TestStatusSaysWhetherTheBalancerTakesClients(t *testing.T) {
 	if p == nil {
 		return
 	}
-	if r := p.verify(accounts.Password); !slices.ContainsFunc(r.Results, func(r verifyResult) bool { return r.Via == "lb" && r.Outcome == "passed" }) {
-		t.Errorf("no test has passed through the balancer: %+v", r)
-	}
+	// The members know the ports of a balancer only after the next report of its renderer.
+	await.Within(t, platform.Bound, time.Second, "a test passes through the balancer", func() error {
+		r := p.verify(accounts.Password)
+		if !slices.ContainsFunc(r.Results, func(r verifyResult) bool { return r.Via == "lb" && r.Outcome == "passed" }) {
+			return fmt.Errorf("the results are %+v", r)
+		}
+		return nil
+	})
 	awaitOutage := func(how string, repair func()) {
 		t.Helper()
 		began := time.Now()
