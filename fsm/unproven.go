@@ -30,7 +30,7 @@ func (d *draft) noteWork(id string) {
 	d.putNode(before, after)
 }
 
-// noteStart marks a service whose planned start a verifier can test. Nobody knows what has happened to its node
+// noteStart marks a service whose planned start a verifier can test. Its node may have been changed by hand
 // since it last served. A stand-in does not wait for a test, since clients lack a node.
 func (d *draft) noteStart(after *v1.Node, a *v1.Assignment) {
 	if d.since(schema.Sixth) && !a.GetStandIn() && d.hasTested(a.GetService()) {

@@ -96,8 +96,9 @@ func (l *sessionLog) Read(text string, now time.Time) outcome.Line {
 	line := parseLine(text, l.instance, l.hasFile)
 	program, isLogin := strings.CutSuffix(line.program, "-login")
 	service := servicesOfPrograms[program]
+	reloads, starts := strings.HasPrefix(line.text, "SIGHUP received"), strings.HasPrefix(line.text, "Dovecot v")
 	switch {
-	case line.program == "master" && (strings.HasPrefix(line.text, "SIGHUP received") || strings.HasPrefix(line.text, "Dovecot v")):
+	case line.program == "master" && (reloads || starts):
 		return outcome.Loaded
 	case service == "", line.priority == "Debug":
 		return outcome.Other

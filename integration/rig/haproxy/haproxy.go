@@ -241,8 +241,9 @@ func (p *Proxy) Avoids(service, server string) bool {
 	}
 	for line := range strings.Lines(text) {
 		if row := strings.Split(line, ","); row[0] == service && row[1] == server {
-			// Without an agent, all servers have the weight 1.
-			return !strings.HasPrefix(row[status], "UP") || row[agentStatus] != "" && slices.Contains([]string{"0", "1"}, row[weight])
+			hasAgent := row[agentStatus] != "" // without one, all servers have the weight 1
+			hasLowWeight := row[weight] == "0" || row[weight] == "1"
+			return !strings.HasPrefix(row[status], "UP") || hasAgent && hasLowWeight
 		}
 	}
 	return true
