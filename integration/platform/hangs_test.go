@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
+	"roster/integration/rig/await"
 	"roster/integration/rig/cluster"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/platform"
@@ -57,7 +59,8 @@ func TestHAProxyDoesNotKeepTheTemporaryWeightOfADeadAgent(t *testing.T) {
 		})
 	}
 	thaw := platform.Hangs("dovecot")(host)
-	p.Balancer.Await("imap", "mail-2")
+	// HAProxy's own check may be quicker than the agent, and the weight only rises after the agent has seen a fault.
+	await.True(t, platform.Bound, "the node is closed", func() bool { return slices.Contains(p.Closed()[host.Name], "imap") })
 	thaw()
 	p.Balancer.Await("imap", p.Names()...)
 	awaitWeight("the weight begins to rise", 10, 50)
