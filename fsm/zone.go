@@ -29,7 +29,7 @@ func (s *State) ZoneVersion() uint64 { return s.zoneVersion }
 // maxFormerPlaces is how many places the state remembers. The oldest one is forgotten first.
 const maxFormerPlaces = 200
 
-// FormerPlaces returns the regions and stores that nodes have left. Clients may still use their names.
+// FormerPlaces returns the regions, pools and stores that nodes have left. Clients may still use their names.
 func (s *State) FormerPlaces() []*storev1.FormerPlace { return s.former }
 
 // keepNames remembers the places that a node leaves. after is nil for a removed node.
@@ -51,7 +51,7 @@ func (d *draft) keepNames(before, after *v1.Node) {
 			continue
 		}
 		store := node.Store(before, a.GetService())
-		if store == "" {
+		if store == "" && !d.since(schema.Sixth) {
 			continue
 		}
 		place := &storev1.FormerPlace{Service: a.GetService(), Pool: a.GetPool(), Store: store}

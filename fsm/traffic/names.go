@@ -72,6 +72,9 @@ func (r *Rule) sortStores(stores map[string]poolStores) {
 // their names. Such a store counts until its pool ends, or gets a node with another shared store.
 func (r *Rule) addFormerStores(stores map[string]poolStores) {
 	for _, place := range slices.Backward(r.Former) {
+		if place.GetStore() == "" {
+			continue
+		}
 		g, p := health.GroupAt(place.GetNode(), place.GetService(), place.GetStore()), stores[place.GetService()]
 		has := slices.ContainsFunc(r.Topology.GetPools(), func(pool *v1.Pool) bool {
 			return pool.GetName() == place.GetPool() && slices.Contains(pool.GetServices(), g.Service)

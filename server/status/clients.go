@@ -3,7 +3,6 @@ package status
 import (
 	"slices"
 
-	"roster/fsm/eligible"
 	"roster/internal/health"
 	"roster/internal/mail/background"
 	"roster/internal/node"
@@ -22,6 +21,11 @@ func (t *sources) hasNode(g health.Group) bool {
 		})
 	}
 	return t.f.served[g]
+}
+
+// hasSilentServer reports whether a silent node of a group keeps its clients, because its port answers.
+func (t *sources) hasSilentServer(g health.Group) bool {
+	return slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool { return g.MayBeOn(n) && t.f.traffic.Peers.StillServes(n, g.Service) })
 }
 
 // isTask reports whether a service has no port, and so no clients.
@@ -45,15 +49,9 @@ func (t *sources) hasServed(g health.Group) bool {
 			return true
 		}
 	}
-	// A drained node no longer shows what it served, but only the nodes of a pool had its services.
-	wasInAPool := func(n *v1.Node) bool {
-		return !isNew && isDrained(n) && slices.ContainsFunc(t.f.traffic.Topology.GetPools(), func(p *v1.Pool) bool {
-			return slices.Contains(p.GetServices(), g.Service) && eligible.Selects(p)(n)
-		})
-	}
 	return slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool {
 		hasEndedItsStart := node.StillRuns(n, g.Service) && !health.Of(n, g.Service).Sick
-		return g.MayBeOn(n) && (node.WasReady(n, g.Service) || hasEndedItsStart || wasInAPool(n))
+		return g.MayBeOn(n) && (node.WasReady(n, g.Service) || hasEndedItsStart)
 	})
 }
 

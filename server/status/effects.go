@@ -51,22 +51,25 @@ func offlineShares(outages []*v1.Reason) (all []*v1.Reason) {
 // serviceEffects names each service of a loss once, with the worst effect on its users.
 func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 	worst := map[string]string{}
-	var stores, local []string
-	mayStillServe := false
+	var stores, local, unseen []string
+	wasServing := false
 	for id, services := range l.services {
 		n := t.in.State.Node(id)
 		for _, service := range services {
 			effect := t.effectWithout(n, service)
-			mayStillServe = mayStillServe || node.Serving(n, service)
+			wasServing = wasServing || node.Serving(n, service)
 			if effect == reasons.EffectUnknown && len(l.outages) > 0 && node.HasUsers(n, service) {
 				continue // the outages say what happens to these users
 			}
 			if explain.HarmOfCode(effect) > explain.HarmOfCode(worst[service]) {
 				worst[service] = effect
 			}
-			if effect == reasons.MailboxesAway {
+			switch {
+			case effect == reasons.EffectUnknown && t.mayStillServe(n, service):
+				unseen = append(unseen, id)
+			case effect == reasons.MailboxesAway:
 				local = append(local, id)
-			} else if effect == reasons.EffectUnserved && t.ready(service) > 0 {
+			case effect == reasons.EffectUnserved && t.ready(service) > 0:
 				stores = append(stores, node.Store(n, service))
 			}
 		}
@@ -75,9 +78,9 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 	for service, effect := range worst {
 		services[effect] = append(services[effect], service)
 	}
-	down := reasons.Flag(l.Shown.GetCode() == reasons.NodeDown && mayStillServe)
+	down := reasons.Flag(l.Shown.GetCode() == reasons.NodeDown && wasServing)
 	args := map[string][]string{
-		reasons.EffectUnknown:  {"nodes", reasons.List(l.nodes())},
+		reasons.EffectUnknown:  {"nodes", sortedList(unseen)},
 		reasons.EffectUnserved: {"stores", sortedList(stores), "down", down},
 		reasons.MailboxesAway:  {"nodes", sortedList(local), "down", down},
 	}
@@ -92,17 +95,14 @@ func (t *sources) serviceEffects(l *loss) (all []*v1.Reason) {
 func (t *sources) effectWithout(n *v1.Node, service string) string {
 	row, up := t.s.GetServices()[service], n.GetState() == v1.NodeState_NODE_STATE_UP
 	group := health.GroupOf(n, service)
-	hasClients := t.f.traffic.GetsClients(n, service)
-	// A port that answers does not show whether the store works.
-	mayStillWork := t.s.GetSafeMode().GetSilentNodeCount() > 0 || t.f.traffic.Peers.StillServes(n, service)
 	switch {
-	case !up && mayStillWork && hasClients:
+	case t.mayStillServe(n, service):
 		return reasons.EffectUnknown
 	case health.HasMailboxes(n, service):
 		return reasons.MailboxesAway
 	case !t.hasNode(group):
 		return t.effectOfNoNode(group)
-	case up && !node.Claim(n, service).GetTask() && hasClients:
+	case up && !node.Claim(n, service).GetTask() && t.f.traffic.GetsClients(n, service):
 		return reasons.EffectMayFail
 	case row.GetReady() < row.GetFloorInForce():
 		return reasons.EffectBelowFloor
@@ -110,6 +110,15 @@ func (t *sources) effectWithout(n *v1.Node, service string) string {
 		return reasons.EffectMayBeSlow
 	}
 	return reasons.EffectServed
+}
+
+// mayStillServe reports whether a silent node keeps its clients, and may work. A port that answers does not show
+// whether the store works.
+func (t *sources) mayStillServe(n *v1.Node, service string) bool {
+	if n.GetState() == v1.NodeState_NODE_STATE_UP || !t.f.traffic.GetsClients(n, service) {
+		return false
+	}
+	return t.s.GetSafeMode().GetSilentNodeCount() > 0 || t.f.traffic.Peers.StillServes(n, service)
 }
 
 // effectOfNoNode returns the code for what users notice while no node of a group works. That is an outage
@@ -120,6 +129,8 @@ func (t *sources) effectOfNoNode(g health.Group) string {
 		return reasons.EffectMailWaits
 	case isTask:
 		return reasons.EffectTaskWaits
+	case t.hasSilentServer(g):
+		return reasons.EffectUnknown
 	case !t.hasServed(g):
 		return reasons.EffectNotStarted
 	}

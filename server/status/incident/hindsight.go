@@ -85,7 +85,15 @@ func (t *Tracker) onsetOf(f fault, now time.Time) onset {
 	return o
 }
 
-func (o *origin) isDoubt() bool { return o.effect().GetCode() == reasons.EffectUnknown }
+// isDoubt reports whether Roster cannot tell the effect of a fault. A finding about several nodes may name
+// those that it cannot see.
+func (f fault) isDoubt() bool {
+	if !explain.Is(f.effect(), reasons.EffectUnknown) {
+		return false
+	}
+	unseen := explain.Nodes(f.effect())
+	return f.node == "" || len(unseen) == 0 || slices.Contains(unseen, f.node)
+}
 
 // settleDoubts replaces the time in which Roster could not tell the effect, if those nodes are now known to fail.
 // Their clients have failed meanwhile. present is the effect that status has now.

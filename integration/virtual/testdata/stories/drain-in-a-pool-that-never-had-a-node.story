@@ -1,5 +1,4 @@
-# A node is drained whose pool has a service that it never served. Status and the incident report an outage of that
-# service.
+# A drained node matches a pool that has never had a node. Its drain causes no outage of that pool's service.
 cluster imap jmap webdav smtp-inbound smtp-outbound latency=1ms round-trip=200 seed=1799530066431 users=fence
 host mail-1 member=m3 region=a store=a zone=a1
 host mail-2 region=b store=a zone=b2
@@ -15,9 +14,6 @@ host mail-5 member=m2 region=c store=a zone=c2
 47s hold-secondary for=32s
 48s apply t2
 expect cause INCIDENT_DRAIN
-breaks incidents/invented/all-fail
-breaks incidents/too-long/all-fail
-breaks status/overstated/all-fail
 -- t1 --
 name: t1
 pools:
