@@ -106,7 +106,7 @@ func (h *host) try() verdict {
 	case errors.Is(err, check.ErrUnhealthy):
 		return fails
 	}
-	return doubts
+	return unclear
 }
 
 func (h *host) is(want verdict) {
@@ -240,7 +240,7 @@ func TestErrorsOfUnknownEffectGiveNoResultAndOnlyANoteIfTheyWereAlwaysThere(t *t
 			h.sessions("failed", Interval)
 			h.sessions("troubled", Interval)
 		}
-		h.is(doubts)
+		h.is(unclear)
 	})
 }
 

@@ -7,9 +7,9 @@ import (
 
 const (
 	// A service fails once the sessions of failsFrom users or recipients have failed, and none was done in between.
-	// One damaged mailbox is no fault of the node. Errors of unknown effect must concern doubtsFrom of them.
-	failsFrom  = 3
-	doubtsFrom = 5
+	// One damaged mailbox is no fault of the node. Errors of unknown effect must concern unclearFrom of them.
+	failsFrom   = 3
+	unclearFrom = 5
 	// lastsFor is how long that must go on. A closed node gets no client that could show its recovery, so a shorter
 	// fault must not close it. The other parts notice a longer one, and its end, if they can see it at all.
 	lastsFor = 10 * time.Second
@@ -23,16 +23,16 @@ type verdict string
 
 const (
 	// awaits: no session was done since the daemon has loaded its config, or since the last failure.
-	awaits verdict = ""
-	serves verdict = "serves"
-	doubts verdict = "doubts"
-	fails  verdict = "fails"
+	awaits  verdict = ""
+	serves  verdict = "serves"
+	unclear verdict = "unclear"
+	fails   verdict = "fails"
 )
 
 // standing is the part of a tally that outlives the agent. It is stored as JSON.
 type standing struct {
 	Verdict verdict `json:",omitzero"`
-	// Sign is that of the session that has caused a failure or a doubt.
+	// Sign is that of the session that has caused a failure or an unclear verdict.
 	Sign string `json:",omitzero"`
 	// Pause is that of the last failure since a session was done, or 0.
 	Pause time.Duration `json:",omitzero"`
@@ -75,8 +75,8 @@ func (t *tally) add(s Session, now time.Time) {
 		*t = tally{standing: standing{Verdict: serves, EverServed: true}, lastDone: t.lastDone}
 		return
 	}
-	if t.undone.add(s.Subject, doubtsFrom, now) && (t.Verdict == awaits || t.Verdict == serves) {
-		t.Verdict, t.Sign = doubts, s.Sign
+	if t.undone.add(s.Subject, unclearFrom, now) && (t.Verdict == awaits || t.Verdict == serves) {
+		t.Verdict, t.Sign = unclear, s.Sign
 	}
 	if s.Ending == Troubled {
 		t.failed = streak{}

@@ -135,9 +135,9 @@ func (w *Watch) result(is standing) error {
 	case is.Verdict == fails:
 		return diagnosis.Errorf("%w: its clients get nothing done: %s; fix: read %s; after a repair, run `roster node retry`",
 			check.ErrUnhealthy, is.Sign, f.place)
-	case is.Verdict == doubts && is.EverServed:
+	case is.Verdict == unclear && is.EverServed:
 		return diagnosis.Errorf("its clients may get nothing done: %s; fix: read %s, and remove the cause", is.Sign, f.place)
-	case is.Verdict == doubts:
+	case is.Verdict == unclear:
 		return checkpart.NotTried("no session on this node has ever been free of errors: %s; fix: read %s", is.Sign, f.place)
 	case f.isSilent():
 		return checkpart.NotTried("%s has no line about its sessions; fix: let the daemon log them, and run the agent as root", f.place)
