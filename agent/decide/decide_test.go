@@ -173,11 +173,14 @@ func TestWhatAProbeMeans(t *testing.T) {
 		"a wrong answer":          {answered, Probe{Was: failing, Err: probe.ErrAnswer}, verdict{failing, false}},
 		"a refused port":          {answered, Probe{Was: serving, Err: probe.ErrRefused}, verdict{failing, true}},
 		"a ban":                   {answered, Probe{Was: serving, Err: probe.ErrClosed}, verdict{serving, false}},
+		"one closed connection":   {Probes{Answered: true, Greeted: true}, Probe{Was: serving, Err: probe.ErrClosed}, verdict{}},
+		"a second one":            {Probes{Answered: true, Greeted: true, Closed: 1}, Probe{Was: serving, Err: probe.ErrClosed}, verdict{serving, false}},
 		"it closes at its start":  {young, Probe{Was: starting, Err: probe.ErrClosed}, verdict{starting, false}},
 		"a ban of an old process": {young, Probe{Was: starting, Err: probe.ErrClosed, KeepsBans: true}, verdict{serving, false}},
 	} {
 		d := with(has("imap", serve, open))
 		c.probe.Ended = now
+		d.Services[0].State = c.probe.Was
 		r, _ := d.Probed(d.Services[0], Choice{Mode: open}, c.probe, c.before.After(c.probe), time.Minute)
 		if got := (verdict{r.GetState(), r.GetGone()}); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

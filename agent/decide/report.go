@@ -101,6 +101,8 @@ type Probes struct {
 	// Failures counts failed probes in a row. The first of them began at FailedAt.
 	Failures int
 	FailedAt time.Time
+	// Closed counts the probes in a row that have passed, although the server has closed the connection.
+	Closed int
 }
 
 // HadAnswered reports whether a service with a report from an earlier agent process is past its
@@ -132,7 +134,10 @@ func (p Probe) passed() bool {
 // After returns the history after a probe.
 func (h Probes) After(p Probe) Probes {
 	if p.passed() {
-		return Probes{Since: h.Since, Answered: true, Greeted: h.Greeted || !errors.Is(p.Err, probe.ErrClosed)}
+		if errors.Is(p.Err, probe.ErrClosed) {
+			return Probes{Since: h.Since, Answered: true, Greeted: h.Greeted, Closed: h.Closed + 1}
+		}
+		return Probes{Since: h.Since, Answered: true, Greeted: true}
 	}
 	if h.Failures++; h.Failures == 1 {
 		h.FailedAt = p.Began
@@ -155,6 +160,8 @@ func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Durati
 	switch observes := s.Asked.Blocked.Observe; {
 	case p.Err == nil && !d.Seen.Running && why.Cause == "" && !observes:
 		return &v1.ServiceReport{State: serving, Detail: detailUnmanaged}, usual
+	case h.mayBeLimited(s):
+		return nil, slowProbe
 	case p.passed():
 		return newReport(serving, why), usual
 	case h.mayBeChance(s, p):
@@ -178,6 +185,12 @@ func (d Daemon) Probed(s Service, c Choice, p Probe, h Probes, usual time.Durati
 // not wait for a second timeout, since members store none of its reports meanwhile.
 func (h Probes) mayBeChance(s Service, p Probe) bool {
 	return p.Was == serving && h.Failures < 2 && (s.State != unseen || !errors.Is(p.Err, probe.ErrTimeout))
+}
+
+// mayBeLimited reports whether a server that has greeted closes a connection for the first time. After several
+// changes, the agent's own probes can exceed a limit of connections per second.
+func (h Probes) mayBeLimited(s Service) bool {
+	return s.State == serving && h.Greeted && h.Closed == 1 && h.Failures == 0
 }
 
 // noAnswer returns the results of Probed for a service whose daemon runs.

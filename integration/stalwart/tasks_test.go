@@ -297,13 +297,9 @@ func TestBackgroundTasksRunWhereTheTopologySaysAndMoveWhenANodeDies(t *testing.T
 	chores := status.Services["housekeeping"].Nodes
 	s.awaitRunning("taskScheduler", chores)
 	s.awaitIndexing(status.Services["indexing"].Nodes)
-	// Two changes within a second can cause more probes than Stalwart's rate limit admits. The next probe passes.
-	s.Until(bound, "status is OK", func(now *cluster.Status) error {
-		if now.State != "ok" {
-			return fmt.Errorf("it is %s: %v", now.State, now.Sentences)
-		}
-		return nil
-	})
+	if status.State != "ok" {
+		t.Errorf("status is %s: %v", status.State, status.Sentences)
+	}
 	shown := manual.Read(t, "../..", "docs/mail-servers/stalwart/daily-work.md").Section(t, "Place the tasks").Examples()[0]
 	shown.Check(t, s.Shell(shown.Commands).OK(t).Stdout)
 	pause.For(t.Context(), 2*time.Second) // nothing shows when the nodes have reloaded their roles
