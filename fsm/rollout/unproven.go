@@ -77,8 +77,9 @@ func (p Proofs) isOnItsWay(n *v1.Node, service string) bool {
 	case u.GetAwaitsTest():
 		return u.GetFailure() == nil
 	}
-	ready := node.Assignment(n, service).GetChangeTime().AsTime().Add(node.Report(n, service).GetStartDuration().AsDuration())
-	return p.Now.Sub(ready) < p.Patience
+	report := node.Report(n, service)
+	started := node.Assignment(n, service).GetChangeTime().AsTime().Add(report.GetStartDuration().AsDuration())
+	return p.Now.Sub(started) < p.Patience || p.Now.Sub(health.AwaitsClientsSince(report)) < p.Patience
 }
 
 // isAtFloorWithoutFailed reports whether one more drain would break the floor of a service, if those nodes do not

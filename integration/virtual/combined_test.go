@@ -94,7 +94,11 @@ func (c combined) addTo(cfg *agent.Config) {
 // CheckParts gives the daemon a default check. Those with one service have the check of a driver.
 func (c combined) CheckParts() []checkpart.Part {
 	try := func(ctx context.Context, _ checkpart.Attempt) error { return c[0].check(ctx) }
-	return []checkpart.Part{{Name: checkpart.UserLookup, Try: try, StallAfter: check.QuickStall}}
+	parts := []checkpart.Part{{Name: checkpart.UserLookup, Try: try, StallAfter: check.QuickStall}}
+	if c[0].h.w.story.Has(story.FailSessions) {
+		parts = append(parts, c.clientParts()...)
+	}
+	return parts
 }
 
 // LastServed shows the agent that clients work.

@@ -105,10 +105,12 @@ func (d *mailDaemon) stalls() bool { return d.h.has(frozen) || d.suffers(hung) }
 // greets reports whether it answers a probe.
 func (d *mailDaemon) greets() bool { return d.listens() && !d.stalls() }
 
-func (d *mailDaemon) lacksStore() bool { return d.store() != "" && d.h.has(storeLost, storeHung) }
+func (d *mailDaemon) lacksStore() bool {
+	return d.store() != "" && d.h.has(storeLost, storeHung, sessionsFail)
+}
 
 func (d *mailDaemon) checkFails() bool {
-	return d.lacksStore() || d.store() != "" && d.h.has(wrongCheck, overloaded)
+	return d.store() != "" && d.h.has(storeLost, storeHung, wrongCheck, overloaded)
 }
 
 func (d *mailDaemon) usable() bool { return d.listens() && !d.h.has(frozen) && !d.unfit() }
@@ -218,6 +220,8 @@ func (d *mailDaemon) unnoticed() time.Duration {
 		return checkInterval + probe.Timeout
 	case d.h.has(storeHung):
 		return checkInterval + check.Timeout
+	case d.h.has(sessionsFail):
+		return judge.Excuses[judge.RealClients].Limit
 	}
 	return checkInterval + time.Second
 }

@@ -159,7 +159,8 @@ func (d *mailDaemon) observe(pool string) judge.Instance {
 		Told: d.told || d.checkFailed, WasTold: time.Since(d.checkFailedAt) <= tick,
 		NeverPassed: d.lacksStore() && !d.passed, WrongCheck: d.checkFails() && !d.lacksStore(),
 		Hangs: d.suffers(hung), StoreHangs: d.store() != "" && d.h.has(storeHung),
-		Expired: d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
+		OnlyClientsShow: d.store() != "" && d.h.has(sessionsFail),
+		Expired:         d.service == "imap" && d.h.hasRefusedCertificate(), MayNotSend: d.mayNotSend(), AwaitsUsers: d.h.w.waitsForGroups(d),
 		RisksMailboxes: d.wants != judge.Serving && d.risksMailboxes(),
 		Unguarded:      d.greets() && d.unfit(),
 	}

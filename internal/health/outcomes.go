@@ -1,6 +1,8 @@
 package health
 
 import (
+	"time"
+
 	"roster/internal/health/checkpart"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,6 +25,15 @@ func AwaitsClients(r *v1.ServiceReport) bool {
 
 // ServedClients reports whether a real client's session was done since the daemon has last started or reloaded.
 func ServedClients(r *v1.ServiceReport) bool { return clientsOf(r).GetValue() == True }
+
+// AwaitsClientsSince returns when a service began to await a session, after a start, a reload or a failure. It
+// returns zero if it awaits none.
+func AwaitsClientsSince(r *v1.ServiceReport) time.Time {
+	if !AwaitsClients(r) {
+		return time.Time{}
+	}
+	return clientsOf(r).GetChangeTime().AsTime()
+}
 
 // FailsRealClients reports whether the real clients of a service get nothing done, whether or not that counts yet.
 func FailsRealClients(r *v1.ServiceReport) bool { return clientsOf(r).GetValue() == False }

@@ -16,6 +16,7 @@ const (
 	Silence     Excuse = "silence"
 	HungDaemon  Excuse = "hung-daemon"
 	HungStore   Excuse = "hung-store"
+	RealClients Excuse = "real-clients"
 	RecentFault Excuse = "recent-fault"
 	MemberFault Excuse = "member-fault"
 	NoLeader    Excuse = "no-leader"
@@ -53,6 +54,7 @@ const (
 	GradualEnd     Excuse = "gradual-end"
 	ProxyHeader    Excuse = "proxy-header"
 	Untested       Excuse = "untested"
+	TriedAgain     Excuse = "tried-again"
 	OldSchema      Excuse = "old-schema"
 	OperatorHolds  Excuse = "operator-holds"
 	OpenOrder      Excuse = "open-order"
@@ -76,6 +78,7 @@ var Excuses = map[Excuse]struct {
 	Heartbeats:  {4 * time.Second, "from the moment when an agent can know: two heartbeats"},
 	Silence:     {16 * time.Second, "from the last moment at which an agent reached the members"},
 	HungDaemon:  {20 * time.Second, "from the hang of a daemon, or the start of its agent: two probes"},
+	RealClients: {25 * time.Second, "from the first client of a node with a fault that no check sees: 10 s of failed sessions, and their news"},
 	HungStore:   {35 * time.Second, "from the hang of a store, or the start of the agent: one check"},
 	RecentFault: {15 * time.Second, "from the moment when a check can show that a fault began or ended"},
 	MemberFault: {arrives, "from the beginning or the end of a member's fault, or from a restore"},
@@ -116,6 +119,7 @@ var Excuses = map[Excuse]struct {
 	Deadline:       {0, "while the deadline of a drain has passed"},
 	GradualEnd:     {30 * time.Second, "the last tenth of a drain, so that not all clients reconnect at once"},
 	ProxyHeader:    {arrives, "while nodes need a PROXY header that the path does not send"},
+	TriedAgain:     {0, "as a node opens again whose fault only clients show, while no verifier could test it"},
 	Untested:       {arrives, "while a changed service awaits a verifier's test, which needs its open gate"},
 	OldSchema:      {arrives, "while --max-schema keeps the cluster below schema 3; for incidents, below 4, and for their other effects, below 6"},
 	OperatorHolds:  {arrives, "while a freeze, drain, cordon, grant, policy or `mode: observe` forbids it"},

@@ -76,6 +76,7 @@ func (c *checker) timeToNotice(began time.Time, service string, nodes ...string)
 			ground{Silence, c.heardAt[node]}.only(!h.Heard),
 			ground{HungDaemon, later(changed, h.AgentStarted)}.only(i.Hangs),
 			ground{HungStore, later(changed, h.AgentStarted)}.only(i.StoreHangs),
+			ground{RealClients, changed}.only(i.OnlyClientsShow),
 		)
 	}
 	return grounds

@@ -158,6 +158,8 @@ type Instance struct {
 	WrongCheck bool
 	// Hangs is true if it accepts connections and does not greet. StoreHangs is true if its check hangs.
 	Hangs, StoreHangs bool
+	// OnlyClientsShow is true if it fails its clients, and only their sessions show that.
+	OnlyClientsShow bool
 	// Unguarded is true for a Dovecot that greets, but must get no clients without its guard or its files.
 	Unguarded bool
 	// AwaitsTest is true if it was changed, and a verifier must still test it.

@@ -29,6 +29,11 @@ func (c *checker) planned(a Attempt) {
 		hasCause := i.WrongCheck || i.Expired
 		return i.State == Refused && hasCause && c.before.works(a.Client, node)
 	})
+	isTriedAgain := slices.ContainsFunc(a.Targets, func(node string) bool {
+		i := c.look.Hosts[node].Services[a.Service]
+		wasClosed := !slices.Contains(before.Targets, node) || c.before.Hosts[node].Services[a.Service].State == Refused
+		return i.OnlyClientsShow && wasClosed
+	})
 	fault, members := c.recentFault(nodes...), c.members()
 	if cause == "no-node" && c.drainedBefore(before, fault.from) {
 		// To keep a port open, only its agent needs the news. No client has to learn anything.
@@ -38,6 +43,7 @@ func (c *checker) planned(a Attempt) {
 	if !c.excused(
 		fault,
 		c.given(WrongCheck, doubted && c.look.count(a.Client).ready > 0),
+		c.given(TriedAgain, isTriedAgain && !c.look.Verified),
 		accepted,
 		ground{AcceptedOutage, c.removed[a.Service]},
 		ground{ShortDelay, c.taken[a.Service]}.only(c.topology.DrainDelay < slowestPath),

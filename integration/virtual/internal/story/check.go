@@ -65,6 +65,9 @@ func (s *Story) checkWhole() error {
 	if s.Has(Deafen) && !s.Cluster.Combined {
 		return errors.New("only a combined daemon hears other nodes; fix: add `combined=yes` to the line `cluster`")
 	}
+	if s.Has(FailSessions) && !s.Cluster.Combined {
+		return errors.New("only a combined daemon logs its sessions; fix: add `combined=yes` to the line `cluster`")
+	}
 	if !s.Cluster.Outside && slices.ContainsFunc(s.Steps, func(step Step) bool { return slices.Contains(outsideVerbs, step.Verb) }) {
 		return fmt.Errorf("the steps %v need a verifier and a balancer; fix: add `outside=yes` to the line `cluster`", outsideVerbs)
 	}

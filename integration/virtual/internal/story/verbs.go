@@ -53,11 +53,12 @@ const EditConfig Verb = "edit-config"
 
 // Steps that only stories have. They need minutes, which is longer than a schedule.
 const (
-	Deafen     Verb = "deafen"
-	Idle       Verb = "idle"
-	BreakFence Verb = "break-fence"
-	SlowFence  Verb = "slow-fence"
-	Retry      Verb = "retry"
+	Deafen       Verb = "deafen"
+	FailSessions Verb = "fail-sessions"
+	Idle         Verb = "idle"
+	BreakFence   Verb = "break-fence"
+	SlowFence    Verb = "slow-fence"
+	Retry        Verb = "retry"
 	// StopBalancer needs a cluster that is watched from outside.
 	StopBalancer Verb = "stop-balancer"
 	Wait         Verb = "wait"
@@ -65,7 +66,7 @@ const (
 	ShutDown     Verb = "shut-down"
 )
 
-var storyVerbs = []Verb{ShutDown, Deafen, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent, StopBalancer}
+var storyVerbs = []Verb{ShutDown, Deafen, FailSessions, Idle, BreakFence, SlowFence, Retry, Wait, OldAgent, StopBalancer}
 
 // Steps for a cluster with long sessions. They are in no pair.
 const (
@@ -170,13 +171,14 @@ var (
 		LoseResult:    {targets: hosts, most: 3, ways: []string{"check", "driver", "queue-tool"}},
 		ConfirmOff:    {targets: hosts, ways: []string{"truly", "wrongly"}},
 
-		BreakFence: {targets: hosts},
-		SlowFence:  {targets: hosts},
-		Deafen:     {targets: hosts, ways: []string{"running", "also-new", "nats"}},
-		Idle:       {targets: hosts},
-		Retry:      {targets: hosts},
-		Wait:       {},
-		OldAgent:   {targets: hosts, may: []string{"member"}},
+		BreakFence:   {targets: hosts},
+		SlowFence:    {targets: hosts},
+		FailSessions: {targets: hosts},
+		Deafen:       {targets: hosts, ways: []string{"running", "also-new", "nats"}},
+		Idle:         {targets: hosts},
+		Retry:        {targets: hosts},
+		Wait:         {},
+		OldAgent:     {targets: hosts, may: []string{"member"}},
 
 		Sessions:   {needs: []string{"total"}},
 		SlowLogins: {targets: hosts},
