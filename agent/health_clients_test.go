@@ -47,7 +47,8 @@ func TestAReportSaysWhatRealClientsHaveGot(t *testing.T) {
 			h.checks(checkpart.Clients, c.result)
 			advance(soon)
 			r := h.report("imap")
-			got := answers{health.AwaitsClients(r), health.ServedClients(r), health.FailsRealClients(r), health.OfReport(r).CheckPasses}
+			served := h.signal(health.PartSignal(checkpart.Clients)).GetValue() == health.True
+			got := answers{health.AwaitsClients(r), served, health.FailsRealClients(r), health.OfReport(r).CheckPasses}
 			if got != c.want {
 				t.Errorf("after %v: got %+v, want %+v", c.result, got, c.want)
 			}

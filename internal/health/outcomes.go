@@ -23,9 +23,6 @@ func AwaitsClients(r *v1.ServiceReport) bool {
 	return s.GetValue() == NotApplicable && s.GetConfig() != ""
 }
 
-// ServedClients reports whether a real client's session was done since the daemon has last started or reloaded.
-func ServedClients(r *v1.ServiceReport) bool { return clientsOf(r).GetValue() == True }
-
 // AwaitsClientsSince returns when a service began to await a session, after a start, a reload or a failure. It
 // returns zero if it awaits none.
 func AwaitsClientsSince(r *v1.ServiceReport) time.Time {
