@@ -29,13 +29,21 @@ func (t *table) recover() {
 	t.addPeers()
 	t.Grouping = t.reportedGrouping()
 	t.Tests = t.reportedTests()
-	claimed, done := t.union(t.claims), len(t.unreported()) == 0
-	unknown := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && node.Live(n) })
-	lags := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
-	if lags || !slices.ContainsFunc(t.hosts, t.informsRecovery) || claimed != t.tests().All() && (unknown || t.on() && !done) {
-		return
+	reportIsDue := slices.ContainsFunc(t.unreported(), func(h *host) bool { return !h.GetSilent() && h.report.GetError() == "" })
+	isInformed := slices.ContainsFunc(t.hosts, t.informsRecovery)
+	if isInformed && !reportIsDue && !t.mayMissAnOwner() {
+		t.endRecovery()
 	}
-	t.endRecovery()
+}
+
+// mayMissAnOwner reports whether a group that no agent claims may be open on a host without a report.
+func (t *table) mayMissAnOwner() bool {
+	if t.union(t.claims) == t.tests().All() {
+		return false
+	}
+	hasUnconfirmedNode := slices.ContainsFunc(t.c.Nodes, func(n *v1.Node) bool { return n.GetUnconfirmed() && node.Live(n) })
+	lacksReport := t.on() && len(t.unreported()) > 0
+	return hasUnconfirmedNode || lacksReport
 }
 
 func (t *table) endRecovery() {

@@ -104,17 +104,24 @@ func (p Proofs) test(v *v1.Verifier, n *v1.Node, u *v1.Unproven) (result, *v1.Re
 			passed, failing = nil, lost // an owner that can be read may still lose new mail
 		}
 	}
-	last, ready := path.GetLast(), moment.Later(changed, health.ReadySince(node.Report(n, service)))
-	leftOut := last.GetOutcome() == evidence.Absent || last.GetOutcome() == evidence.NotTried && !wasExcused(last)
+	failsHere := failing.GetFailures() >= evidence.FailuresInARow && !evidence.OwnerFails(v, failing)
+	ready := moment.Later(changed, health.ReadySince(node.Report(n, service)))
+	knowsItIsReady := v.GetRoundTime().AsTime().Sub(ready) > learnsWithin
+	losesMail := failing != path
 	switch {
 	case passed.AsTime().After(changed):
 		return passes, nil
-	case failing.GetFailures() >= evidence.FailuresInARow && !evidence.OwnerFails(v, failing):
+	case failsHere:
 		return pending, withoutFix(evidence.AboutPath(reasons.VerifyFails, v, failing.GetLast(), "step", enum.Word(failing.GetLast().GetStep())))
-	case failing == path && leftOut && v.GetRoundTime().AsTime().Sub(ready) > learnsWithin:
+	case !losesMail && knowsItIsReady && wasLeftOut(path.GetLast()):
 		return outOfReach, nil
 	}
 	return pending, nil
+}
+
+// wasLeftOut reports whether a round has not tried a service, although its node stayed.
+func wasLeftOut(r *v1.VerifyResult) bool {
+	return r.GetOutcome() == evidence.Absent || r.GetOutcome() == evidence.NotTried && !wasExcused(r)
 }
 
 // lostDeliveries returns a path whose message has not arrived in the last round, if no message has. It may return nil.
