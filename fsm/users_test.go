@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/users/usergroup"
@@ -64,7 +65,7 @@ func TestAnEventSaysWhichGroupsMovedFromWhereAndWhy(t *testing.T) {
 	}
 }
 
-func TestARoundDuringAVisitDoesNotCount(t *testing.T) {
+func TestARoundDuringAMoveOfItsMailboxDoesNotCount(t *testing.T) {
 	b := initialised(t)
 	b.nodes(1)
 	edit := tableEditor(func(c *storev1.PutUserTable) { b.mustDo(c) }, b.m.State().Cluster().GetEpoch())
@@ -73,6 +74,7 @@ func TestARoundDuringAVisitDoesNotCount(t *testing.T) {
 		t.Helper()
 		rounds++
 		report := failedRound("office", "node-1", rounds)
+		report.Age = durationpb.New(10 * time.Second)
 		report.Mailboxes = []*v1.VerifyMailbox{{Store: "nfs", Groups: []byte{1}, Accounts: accounts}}
 		b.mustDo(report)
 		if p := b.m.State().Verifiers()[0].GetPaths()[0]; p.GetFailures() != failures {
@@ -81,10 +83,15 @@ func TestARoundDuringAVisitDoesNotCount(t *testing.T) {
 	}
 	edit(func(t *v1.UserTable) { t.Tests = &v1.TestGroup{Accounts: accounts} })
 	failRound("before the visit", 1)
+	b.now = b.now.Add(time.Minute)
 	edit(func(t *v1.UserTable) { t.Tests.Visiting = true })
 	failRound("during the visit", 1)
 	edit(func(t *v1.UserTable) { t.Tests.Visiting, t.Tests.VisitTime = false, timestamppb.New(b.now) })
 	failRound("across its end", 1)
 	b.now = b.now.Add(time.Minute)
 	failRound("after it", 2)
+	edit(func(t *v1.UserTable) { give(t.Hosts[1], usergroup.Set{}.With(usergroup.Test)) })
+	failRound("across the move to a trial", 2)
+	b.now = b.now.Add(time.Minute)
+	failRound("at the new owner", 3)
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/fsm/schema"
 	"roster/internal/evidence"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -64,7 +65,7 @@ func (d *draft) afterRound(before *v1.Verifier, c *storev1.ReportVerifier) *v1.V
 	began := d.now().Add(-c.GetAge().AsDuration())
 	isRepeated := proto.Equal(before.GetOwnStartTime(), round.GetStartTime()) // that is not a second failure
 	wasMoving := func(m *v1.VerifyMailbox) bool {
-		return usergroup.From(m.GetGroups()).Has(usergroup.Test) && evidence.DuringVisit(d.userTable(m.GetStore()), began, d.now())
+		return d.since(schema.Sixth) && evidence.MovedDuring(m, d.userTable(m.GetStore()), began, d.now())
 	}
 	if isRepeated || slices.ContainsFunc(before.GetMailboxes(), wasMoving) {
 		v.Failure, v.Failures = before.GetFailure(), before.GetFailures()

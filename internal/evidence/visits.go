@@ -27,11 +27,17 @@ func Visits(m *v1.VerifyMailbox) bool {
 	return usergroup.From(m.GetGroups()) == usergroup.Set{}.With(usergroup.Test)
 }
 
-// DuringVisit reports whether the test group has moved for a visit during a round. Such a round proves nothing.
-// A visit that lies ahead is from a clock that was wrong, and must not hide all rounds until then.
-func DuringVisit(t *v1.UserTable, began, now time.Time) bool {
-	ended := t.GetTests().GetVisitTime().AsTime()
-	return t.GetTests().GetVisiting() || began.Before(ended.Add(opensWithin)) && !ended.After(now)
+// MovedDuring reports whether a mailbox has moved during a round. Such a round proves nothing: its failures would
+// count against the nodes that only passed its sessions on.
+func MovedDuring(m *v1.VerifyMailbox, t *v1.UserTable, began, now time.Time) bool {
+	// A move that lies ahead is from a clock that was wrong, and must not hide all rounds until then.
+	movedSince := func(moved, since time.Time) bool { return moved.After(since) && !moved.After(now) }
+	if movedSince(m.GetChangeTime().AsTime(), began) {
+		return true
+	}
+	// A visit that was called off has changed no owner.
+	visit := t.GetTests().GetVisiting() || movedSince(t.GetTests().GetVisitTime().AsTime(), began.Add(-opensWithin))
+	return visit && usergroup.From(m.GetGroups()).Has(usergroup.Test)
 }
 
 // keptOwners returns the results of those owners that still have a group.
