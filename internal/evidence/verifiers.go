@@ -17,7 +17,10 @@ func (r Reports) FailedPaths(v *v1.Verifier, rounds uint32) (all List) {
 	for _, p := range v.GetPaths() {
 		last := p.GetLast()
 		public := last.GetVia() != ""
-		isNews := public || contradicts(r.Node(last.GetNode()), last.GetService(), v.GetRoundTime().AsTime())
+		isNews := contradicts(r.Node(last.GetNode()), last.GetService(), v.GetRoundTime().AsTime())
+		if public {
+			isNews = !leadsToFailingOwner(v, last, rounds)
+		}
 		if p.GetFailures() < rounds || !isNews {
 			continue
 		}
@@ -37,6 +40,14 @@ func (r Reports) FailedPaths(v *v1.Verifier, rounds uint32) (all List) {
 		all = append(all, i)
 	}
 	return append(all, r.failedOwners(v, all)...)
+}
+
+// leadsToFailingOwner reports whether a session has failed at a public address because the mailbox's owner fails.
+// The paths of the nodes name that owner. The address is not at fault, and neither is any other changed node.
+func leadsToFailingOwner(v *v1.Verifier, public *v1.VerifyResult, rounds uint32) bool {
+	return public.GetStep() >= v1.VerifyStep_VERIFY_STEP_LOGIN && AnyPathOf(v, public.GetService(), func(p *v1.VerifyPath) bool {
+		return p.GetOwnerNode() != "" && p.GetFailures() >= rounds && failsAtOwner(v, p, p.GetOwnerNode())
+	})
 }
 
 // PathKey returns the key of one kind of evidence about a path.

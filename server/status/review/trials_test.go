@@ -166,3 +166,14 @@ func TestStatusNamesTheOwnerIfNoWayToItWorks(t *testing.T) {
 		}
 	}
 }
+
+func TestAPublicAddressIsNotBlamedForAFailingOwner(t *testing.T) {
+	for history, want := range map[string]bool{"owner-b ff ff": false, "owner-b fp fp": true, "owner-b pp ff": true, "ff ff": true} {
+		w := playWithUsers(history)
+		last := &v1.VerifyResult{Via: "lb", Service: "imap", Outcome: evidence.Failed, Step: v1.VerifyStep_VERIFY_STEP_READ}
+		w.Verifiers[0].Paths = slices.Insert(w.Verifiers[0].Paths, 0, &v1.VerifyPath{Last: last, Failures: evidence.FailuresInARow})
+		if blamed := slices.ContainsFunc(w.Reasons(), func(r *v1.Reason) bool { return r.GetArgs()["via"] == "lb" }); blamed != want {
+			t.Errorf("%s: status says %v", history, w.Reasons())
+		}
+	}
+}
