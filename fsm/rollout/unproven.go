@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"roster/internal/health"
+	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -62,7 +63,8 @@ func (p Proofs) against(leaving *v1.Node, service string, earlier []*v1.Move) *v
 	if len(failed) == 0 || leaving.GetSettings().GetDrain().GetAllowStop() {
 		return nil
 	}
-	if len(failed) == len(peers) || p.isAtFloorWithoutFailed(service, earlier) {
+	// The work that follows the drain of a maintenance may be the same that has broken the peer.
+	if maintenance.OwnsDrain(leaving) || len(failed) == len(peers) || p.isAtFloorWithoutFailed(service, earlier) {
 		return holds(reasons.ProofFailed, failed[0])
 	}
 	return nil

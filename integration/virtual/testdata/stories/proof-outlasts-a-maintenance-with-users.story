@@ -1,5 +1,5 @@
 # The work is tried on the spare first, and breaks it unseen. The next maintenance starts that spare. It gets no
-# clients, and the floor keeps the node that it should replace.
+# clients, and the work does not reach the next node, although the floor would allow that.
 cluster imap seed=1 outside=yes users=fence
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
@@ -11,9 +11,10 @@ expect event maintenance.node_done mail-3 until=100s
 expect reason NODE_FAILS_TEST mail-3
 expect reason PROOF_FAILED
 expect never command mail-1 until=6m
+expect never reason USERS_MOVE from=2m until=5m
 expect never logins fail from=60s
 -- t1 --
 name: t1
 pools: [{name: mail, services: [imap], count: 2, users: by-name}]
-services: [{name: imap, floor: 2, drain_timeout: 5s}]
+services: [{name: imap, floor: 1, drain_timeout: 5s}]
 dns: {zone: cluster.test, ttl: 2s}

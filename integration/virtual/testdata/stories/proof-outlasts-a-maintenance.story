@@ -1,5 +1,5 @@
 # The work is tried on the spare first, and breaks it unseen. The next maintenance starts that spare. It gets no
-# clients, and the floor keeps the node that it should replace.
+# clients, and the work does not reach the next node, although the floor would allow that.
 cluster imap seed=1 outside=yes
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a1
@@ -17,5 +17,5 @@ expect never clients mail-3 imap dns until=6m
 -- t1 --
 name: t1
 pools: [{name: mail, services: [imap], count: 2}]
-services: [{name: imap, floor: 2, drain_timeout: 5s}]
+services: [{name: imap, floor: 1, drain_timeout: 5s}]
 dns: {zone: cluster.test, ttl: 2s}
