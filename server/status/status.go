@@ -18,6 +18,7 @@ import (
 	v1 "roster/proto/roster/v1"
 	"roster/server/load"
 	"roster/server/status/problems"
+	"roster/server/status/review"
 	"roster/server/trust/authority"
 )
 
@@ -78,6 +79,8 @@ func (c *Cache) Compute(in Input) *v1.Status {
 
 func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 	policy := in.effective().GetPolicy()
+	users := in.cluster().Users()
+	users.Trials = review.Trials(in.State) // no users move to these nodes
 	f := facts{
 		now:            in.Now,
 		nodes:          nodes,
@@ -87,7 +90,7 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		outside:        fromOutside(in.State, in.Now),
 		traffic:        c.backends.Rule(in.State),
 		zone:           c.checkZone(in.State),
-		users:          in.cluster().Users().Findings(),
+		users:          users.Findings(),
 		paused:         in.State.RolloutOrder().GetPause() != nil,
 		workInProgress: workInProgress(s.GetMaintenance(), nodes),
 		away:           map[string]bool{},
