@@ -133,6 +133,26 @@ func TestATrialTakesOnlyTheTestGroupAndHoldsVisits(t *testing.T) {
 	}
 }
 
+func TestAFailedTrialGetsEverySecondVisit(t *testing.T) {
+	s := withTestAccount()
+	s.Nodes[0].Assignments[0].Wanted = v1.Wanted_WANTED_DRAINING
+	s.settle()
+	s.Nodes[0].Assignments[0].Wanted, s.Trials = v1.Wanted_WANTED_SERVING, map[string]set{"n0": testGroup}
+	s.settle()
+	s.Nodes[0].Unproven = []*v1.Unproven{{Service: "imap", AwaitsTest: true, Failure: &v1.Reason{}}}
+	s.Tests["nfs"].Failing["n0"], s.Tests["nfs"].Failing["n1"] = true, true
+	visited := map[int]bool{}
+	for i := range 6 {
+		if s.visitNext(); (s.tester() == 0) != (i%2 == 1) {
+			t.Fatalf("visit %d is at n%d", i, s.tester())
+		}
+		visited[s.tester()] = true
+	}
+	if len(visited) != len(s.Nodes) || s.ownedBy(0) != testGroup {
+		t.Errorf("it has visited %v, and the host on trial owns %x", visited, s.ownedBy(0))
+	}
+}
+
 func TestTheTestGroupLeavesAHostLikeAnyOther(t *testing.T) {
 	s := withTestAccount()
 	drained := s.tester()

@@ -32,11 +32,14 @@ func (t *table) onTrial(h *host) bool {
 }
 
 // nextTrial returns the host that should get the groups of the test accounts now, and those that it lacks.
-// One account serves all hosts in turn, so a host keeps it until its trial ends or has failed.
+// One account serves all hosts in turn, so a host keeps it until its trial ends or has failed. After a failure,
+// the host gets it between two visits.
 func (t *table) nextTrial(pools []*v1.Pool) (*host, set) {
 	waiting := slice.Filter(t.ready(t.candidates(pools)), t.onTrial)
 	if untried := slice.Filter(waiting, func(h *host) bool { return !h.failedItsTest() }); len(untried) > 0 {
 		waiting = untried
+	} else if t.visitLasts() {
+		waiting = nil
 	}
 	if len(waiting) == 0 {
 		return nil, set{}

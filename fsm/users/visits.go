@@ -64,8 +64,19 @@ func (t *table) mayVisit(m moves) bool {
 	if !isDue || h == nil || !t.ownsAlone(h, usergroup.Test) || t.holds(h) != nil {
 		return false
 	}
-	hasTrial := slices.ContainsFunc(t.ready(t.candidates(t.pools())), t.onTrial)
-	return t.mayMove(m) && m.leaving.Empty() && !hasTrial
+	trial, lacks := t.nextTrial(t.pools())
+	trialHadItsTurn := trial == nil || trial.failedItsTest() && lacks.Empty()
+	return t.mayMove(m) && m.leaving.Empty() && trialHadItsTurn
+}
+
+// visitLasts reports whether the last visit still awaits its round.
+func (t *table) visitLasts() bool {
+	h, arrived := t.holder(), t.GetTests().GetVisitTime()
+	if h == nil || arrived == nil {
+		return t.GetTests().GetVisiting()
+	}
+	isTested := t.c.Tests[t.GetStore()].Tested[h.GetNode()].After(arrived.AsTime())
+	return t.GetTests().GetVisiting() || !isTested && !arrived.AsTime().After(t.c.Now)
 }
 
 // nextOwner returns the host for the next visit, or nil. A name that must still enter the test group comes first.
@@ -81,7 +92,7 @@ func (t *table) nextOwner() *host {
 		}
 	}
 	otherKind := slice.Filter(owners, func(h *host) bool { return tests.Failing[h.GetNode()] != tests.Failing[present.GetNode()] })
-	if len(otherKind) > 0 {
+	if len(otherKind) > 0 && !t.onTrial(present) { // a failed trial has every second turn already
 		owners = otherKind
 	}
 	if len(owners) == 0 {
