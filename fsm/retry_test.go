@@ -57,3 +57,15 @@ func TestARetryReachesACheckWithoutAResult(t *testing.T) {
 		t.Errorf("its agent is told %v", n)
 	}
 }
+
+func TestARetryForgetsThatTheClientsOfASpareHaveFailed(t *testing.T) {
+	b := initialised(t)
+	b.nodes(1)
+	failed := []*v1.Unproven{{Service: "imap", Failure: reasons.Quote("their sessions end with an error")}}
+	b.mustDo(&storev1.SetUnproven{Node: "node-1", NodeIndex: b.m.State().Node("node-1").GetIndex(), Unproven: failed})
+	b.mustDo(&storev1.RetryNode{Id: "node-1"})
+	if u := health.UnprovenOf(b.m.State().Node("node-1"), "imap"); u == nil || health.FailedClients(u) {
+		t.Errorf("it must be unproven, without a failure: %v", u)
+	}
+	b.refuse(reasons.NothingFailed, &storev1.RetryNode{Id: "node-1"})
+}

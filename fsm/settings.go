@@ -144,7 +144,8 @@ func (d *draft) retryNode(before *v1.Node, c *storev1.RetryNode) *storev1.Result
 			retried = append(retried, a.GetService())
 		}
 	}
-	if len(retried) == 0 && len(after.GetBackoffs()) == len(before.GetBackoffs()) {
+	hadFailure := forgetFailedClients(after, chosen)
+	if len(retried) == 0 && len(after.GetBackoffs()) == len(before.GetBackoffs()) && !hadFailure {
 		return refused(codeFailedPrecondition, reasons.NothingFailed, "node", c.GetId(), "service", clip(c.GetService()))
 	}
 	if len(retried) > 0 {

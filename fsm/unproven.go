@@ -6,6 +6,7 @@ import (
 
 	"roster/fsm/schema"
 	"roster/internal/evidence"
+	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
@@ -44,6 +45,18 @@ func (d *draft) markUnproven(after *v1.Node, service string) {
 	all = append(all, &v1.Unproven{Service: service, ChangeTime: d.env.GetTime(), AwaitsTest: d.hasTested(service)})
 	slices.SortFunc(all, func(a, b *v1.Unproven) int { return cmp.Compare(a.GetService(), b.GetService()) })
 	after.Unproven = all
+}
+
+// forgetFailedClients changes a copy of a node's record after a repair by hand, and reports whether it has changed
+// anything. The services stay unproven. A spare gets no client that could show the repair.
+func forgetFailedClients(after *v1.Node, chosen func(service string) bool) (changed bool) {
+	after.Unproven = slices.Clone(after.GetUnproven())
+	for i, u := range after.GetUnproven() {
+		if chosen(u.GetService()) && health.FailedClients(u) {
+			after.Unproven[i], changed = &v1.Unproven{Service: u.GetService(), ChangeTime: u.GetChangeTime()}, true
+		}
+	}
+	return changed
 }
 
 // hasTested reports whether a service has passed the test of a verifier on some node.

@@ -56,7 +56,7 @@ func (t *table) nextTrial(pools []*v1.Pool) (*host, set) {
 }
 
 func (h *host) failedItsTest() bool {
-	return slices.ContainsFunc(h.node.GetUnproven(), func(u *v1.Unproven) bool { return u.GetFailure() != nil })
+	return slices.ContainsFunc(h.node.GetUnproven(), func(u *v1.Unproven) bool { return health.FailsTest(h.node, u.GetService()) })
 }
 
 // awaitsLogins reports whether only real users can prove a host. It gets them slowly, so that few fail if it is broken.

@@ -2,6 +2,7 @@ package evidence
 
 import (
 	"slices"
+	"strconv"
 
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -19,9 +20,21 @@ func (r Reports) Known() (keys []string) {
 			keys = append(keys, PathKey("failed", v, p))
 		}
 	}
+	for _, n := range r.Nodes {
+		for _, u := range n.GetUnproven() {
+			if u.GetFailure() != nil {
+				keys = append(keys, FailureKey(n, u))
+			}
+		}
+	}
 	keys = append(keys, slice.Map(faults, func(i Item) string { return i.Key })...)
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// FailureKey returns the key of the failure of an unproven service. A failure after further work has another key.
+func FailureKey(n *v1.Node, u *v1.Unproven) string {
+	return keyOf("unproven", n.GetId(), u.GetService(), strconv.FormatInt(u.GetChangeTime().GetSeconds(), 10))
 }
 
 // notAwaited returns the keys of the paths that have ceased to pass. A service that is not assigned

@@ -23,7 +23,13 @@ func UnprovenOf(n *v1.Node, service string) *v1.Unproven {
 func AwaitsTest(n *v1.Node, service string) bool { return UnprovenOf(n, service).GetAwaitsTest() }
 
 // FailsTest reports whether a verifier's test of an unproven service has failed, and has not passed since.
-func FailsTest(n *v1.Node, service string) bool { return UnprovenOf(n, service).GetFailure() != nil }
+func FailsTest(n *v1.Node, service string) bool {
+	return AwaitsTest(n, service) && UnprovenOf(n, service).GetFailure() != nil
+}
+
+// FailedClients reports whether the real clients of a service that no verifier tests have failed, and none has worked
+// since. Its agent soon calls such a service ready again, but only to try further clients.
+func FailedClients(u *v1.Unproven) bool { return u.GetFailure() != nil && !u.GetAwaitsTest() }
 
 // addProof counts a ready peer by its proof, unless it may leave its clients to other peers.
 func (t *tally) addProof(s subject, by int) {

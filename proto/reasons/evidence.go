@@ -28,15 +28,17 @@ var evidenceTexts = map[string]string{
 	BalancerCannotUse: `the balancer {{.name}} cannot use {{list .services}} on {{list .nodes}}, although the checks there pass` + withAnswer +
 		"; fix: connect from the balancer's host to the service, and look for what is in the way, such as a firewall or a ban",
 	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because there is a new fault after the change of {{.node}}` +
-		withAnswer + "; fix: repair it{{if .canary}}, or go back with `roster rollout abort`{{end}}" +
+		withAnswer + "; fix: repair it{{if .retry}} and run `roster node retry {{.node}}`{{end}}{{if .canary}}, or go back with `roster rollout abort`{{end}}" +
 		"{{if not .verifier}}, or go on without the node: `roster node cordon {{.node}}`{{else}}" +
 		"{{if not .canary}}, or run `roster maintenance abort`{{end}}. " +
 		"You may drain {{.node}} meanwhile, but the wait ends only when a test message passes through that node" + ifVerifierIsWrong + "{{end}}",
 
 	NodeUnproven: `{{list .nodes}} {{if several .nodes}}get{{else}}gets{{end}} {{if .test}}no{{else}}few{{end}} clients of {{list .services}}` +
 		` until {{if .test}}a verifier's test has passed{{else}}the first one has worked{{end}} there`,
-	NodeFailsTest: `{{list .services}} on {{list .nodes}} has not worked since the last change of that node` + withAnswer +
-		"; fix: read the mail server's log there, and repair it. The node gets clients by itself once the test passes",
+	NodeFailsTest: `{{list .services}} on {{list .nodes}} has not worked since ` +
+		`{{if .clients}}its clients failed{{else}}the last change of that node{{end}}` + withAnswer +
+		"; fix: read the mail server's log there, and repair it. " +
+		"{{if .clients}}Then run `roster node retry` for that node{{else}}The node gets clients by itself once the test passes{{end}}",
 	ProofPending: `the drain of {{.service}} on {{.node}} waits until {{.peer}} has {{if .test}}passed a verifier's test` +
 		`{{else}}served a client, or none has come for a while{{end}}`,
 	ProofFailed: `the drain of {{.service}} on {{.node}} waits, because it depends on {{.peer}}, where a verifier's test fails` +

@@ -74,6 +74,7 @@ var samples = map[string]string{
 	"RENDERER name": "lb-1", "RENDERER identity": "viewer/lb-1", "BALANCER name": "lb-1",
 	"backends": "imap,smtp-inbound", "list": "mynetworks", "BALANCER flags": "--port imap-mail-1=143", "left_out": "true", "ports": "20025",
 	"how": "closed", "working": "1", "balancer": "true", "unreached": "true", "test": "true", "everywhere": "true",
+	"EVIDENCE_HOLDS retry": leftOut, "NODE_FAILS_TEST clients": "true",
 	"template": "true", "smtp": "true", "balancers": "10.0.0.9", "header_ports": "20025", "OLD_PORT_TRUSTS_BALANCER ports": "25", "old_config": "true",
 	"verifier": "office", "VERIFIER identity": "viewer/office", "via": leftOut, "step": "login", "VERIFY why": "unreachable",
 	"ABOVE_TARGET place": leftOut, "POOL_HAS_SIZE weight": leftOut, "POOL_HAS_SIZE all": leftOut, "POOL_HAS_SIZE count": "3", "ROLLOUT_PAUSED canary": leftOut,

@@ -33,5 +33,5 @@ func (v *maintenanceView) workBefore(next *v1.Node) review.Work {
 	if reports.MayRepair(next.GetId()) {
 		return review.Work{}
 	}
-	return reports.Maintenance(v.m, maintenance.In(v.m, maintenance.Baking, maintenance.Done)...)
+	return reports.Maintenance(v.m, maintenance.In(v.m, maintenance.Baking, maintenance.Done)...).WithFailedNodes(next)
 }

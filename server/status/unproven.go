@@ -7,6 +7,7 @@ import (
 	"roster/internal/evidence"
 	"roster/internal/explain"
 	"roster/internal/health"
+	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
@@ -23,7 +24,7 @@ func (t *sources) unprovenNodes() []*problem {
 	var all []*problem
 	for _, n := range t.f.nodes {
 		for _, u := range n.GetUnproven() {
-			if !health.Working(n, u.GetService()) {
+			if !health.Working(n, u.GetService()) && !t.isFailedSpare(n, u) {
 				continue
 			}
 			if p := t.unproven(n, u); p != nil {
@@ -35,12 +36,21 @@ func (t *sources) unprovenNodes() []*problem {
 	return problems.Limited(all)
 }
 
+// isFailedSpare reports whether a service has left a node after its real clients failed there, and a maintenance still
+// counts on that node.
+func (t *sources) isFailedSpare(n *v1.Node, u *v1.Unproven) bool {
+	isIdle := node.Live(n) && !evidence.ShouldServe(node.Assignment(n, u.GetService()))
+	isGivenUp := n.GetSettings().GetCordoned() || isDrained(n)
+	return health.FailedClients(u) && isIdle && !isGivenUp && maintenance.Active(t.in.State.Maintenance())
+}
+
 // unproven returns the problem of one service, or nil.
 func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
 	id, service := n.GetId(), u.GetService()
 	if u.GetFailure() != nil {
-		p := fault(reasons.With(reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service), u.GetFailure()))
-		if t.hasNoClients(n, service) {
+		why := reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service, "clients", reasons.Flag(health.FailedClients(u)))
+		p := fault(reasons.With(why, u.GetFailure()))
+		if t.hasNoClients(n, service) || t.isFailedSpare(n, u) {
 			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))
 		}
 		return p.Is(failedTestOn(id)...)

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/diagnosis"
 	"roster/internal/evidence"
 	"roster/internal/health"
 	"roster/internal/node"
@@ -63,7 +64,7 @@ func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven b
 	service, report := u.GetService(), node.Report(n, u.GetService())
 	next = &v1.Unproven{Service: service, ChangeTime: u.GetChangeTime()}
 	works := health.Working(n, service) && !health.FailsRealClients(report)
-	for _, v := range p.testersOf(service) {
+	for _, v := range p.awaitedBy(u) {
 		result, failure := pending, (*v1.Reason)(nil)
 		if works {
 			result, failure = p.test(v, n, u)
@@ -75,7 +76,18 @@ func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven b
 			next.AwaitsTest, next.Failure = true, cmp.Or(u.GetFailure(), next.GetFailure(), failure)
 		}
 	}
+	switch {
+	case next.GetAwaitsTest():
+	case health.FailedClients(u):
+		next.Failure = u.GetFailure()
+	case health.FailsRealClients(report) && isSick(n, service):
+		next.Failure = withoutFix(cmp.Or(diagnosis.QuoteDetail(report), health.Why(n, service)))
+	}
 	return next, works && !next.GetAwaitsTest() && !health.AwaitsClients(report)
+}
+
+func isSick(n *v1.Node, service string) bool {
+	return evidence.ShouldServe(node.Assignment(n, service)) && health.Of(n, service).Sick
 }
 
 // result is what one verifier says about an unproven service.
@@ -135,6 +147,15 @@ func lostDeliveries(v *v1.Verifier) (lost *v1.VerifyPath) {
 		}
 	}
 	return lost
+}
+
+// awaitedBy returns the verifiers for which an unproven service waits. After a failed test, it also waits for one that
+// is silent or fails everywhere: real clients must not try what is known to be broken.
+func (p Proofs) awaitedBy(u *v1.Unproven) []*v1.Verifier {
+	if u.GetFailure() == nil || health.FailedClients(u) {
+		return p.testersOf(u.GetService())
+	}
+	return slice.Filter(p.reports.Verifiers, func(v *v1.Verifier) bool { return evidence.AnyPathOf(v, u.GetService(), evidence.HasPassed) })
 }
 
 // testersOf returns the verifiers that can prove a service now.

@@ -112,12 +112,14 @@ func TestAChangedNodeMustOpenTheMailboxItself(t *testing.T) {
 func TestTheNeedForProofStaysOnTheNode(t *testing.T) {
 	const proven, awaitsTest, failedTest = "proven", "awaits a test", "has failed its test"
 	for history, want := range map[string]string{
-		"owner-b pp change-a pp pp":                    awaitsTest,
-		"owner-b pp change-a owner-a pp":               proven,
-		"owner-b pp change-a owner-a ff":               awaitsTest,
-		"owner-b pp change-a owner-a ff ff":            failedTest,
-		"owner-b pp change-a owner-a ff ff owner-b pp": failedTest,
-		"owner-b pp change-a owner-a ff ff pp":         proven,
+		"owner-b pp change-a pp pp":                       awaitsTest,
+		"owner-b pp change-a owner-a pp":                  proven,
+		"owner-b pp change-a owner-a ff":                  awaitsTest,
+		"owner-b pp change-a owner-a ff ff":               failedTest,
+		"owner-b pp change-a owner-a ff ff owner-b pp":    failedTest,
+		"owner-b pp change-a owner-a ff ff pp":            proven,
+		"owner-b pp change-a owner-a ff ff silence":       failedTest,
+		"owner-b pp change-a owner-a ff ff owner-b ff ff": failedTest,
 		// No verifier can prove it, and its agent does not see real clients.
 		"owner-b pp change-a silence": proven,
 		"owner-b pp change-a ff ff":   proven,
@@ -151,6 +153,35 @@ func TestWithoutAVerifierRealClientsProveANode(t *testing.T) {
 		n.Unproven = r.Proofs(time.Now()).Of(n)
 		if u := health.UnprovenOf(n, "imap"); (u != nil) != step.unproven || u.GetAwaitsTest() {
 			t.Fatalf("with %v, its entry is %v", step.clients, u)
+		}
+	}
+}
+
+func TestANodeWhoseClientsHaveFailedHoldsAMaintenanceUntilOneWorks(t *testing.T) {
+	spare, next := ready("a", "imap"), ready("b", "imap")
+	r := Reports{Nodes: []*v1.Node{spare, next}}
+	spare.Unproven = []*v1.Unproven{{Service: "imap"}}
+	earlier := &v1.Maintenance{KnownEvidence: r.Known()}
+	for _, step := range []struct {
+		clients v1.SignalValue
+		holds   bool
+	}{
+		{health.NotApplicable, false},
+		{health.False, true},
+		{health.NotApplicable, true}, // its agent tries further clients
+		{health.True, false},
+	} {
+		report := spare.Reports[0]
+		report.Signals = []*v1.Signal{{Name: "works/clients", Value: step.clients, Config: "readable log", Passed: true}}
+		report.CheckFailed = step.clients == health.False
+		spare.Unproven = r.Proofs(time.Now()).Of(spare)
+		holds, stopsItsBake := r.Maintenance(earlier).WithFailedNodes(next).NewFault() != nil, r.Maintenance(earlier, "a").Disproved() != nil
+		if holds != step.holds || stopsItsBake != step.holds {
+			t.Errorf("with %v, it holds the next node: %t, and stops its own bake: %t", step.clients, holds, stopsItsBake)
+		}
+		repair := &v1.Maintenance{KnownEvidence: r.Known()}
+		if why := cmp.Or(r.Maintenance(repair).WithFailedNodes(next).NewFault(), r.Maintenance(earlier).WithFailedNodes(spare).NewFault()); why != nil {
+			t.Errorf("with %v, it holds a repair: %v", step.clients, why)
 		}
 	}
 }

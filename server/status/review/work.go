@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"roster/internal/evidence"
+	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -42,7 +44,7 @@ func (r Reports) workOn(ids, known []string) Work {
 	for _, id := range ids {
 		switch n := r.Node(id); {
 		case n == nil:
-		case n.GetSettings().GetCordoned(), n.GetSettings().GetDrain() != nil:
+		case isGivenUp(n):
 			w.givenUp = append(w.givenUp, n)
 		default:
 			w.changed = append(w.changed, n)
@@ -64,7 +66,38 @@ func (w Work) NewFault() *v1.Reason {
 			return reasons.With(why, withoutFix(i.Why))
 		}
 	}
+	for _, n := range w.changed {
+		if u := w.failedClients(n); u != nil {
+			return reasons.With(w.reason(reasons.EvidenceHolds, n, "retry", reasons.Flag(true)), u.GetFailure())
+		}
+	}
 	return w.leftBroken()
+}
+
+// failedClients returns a service of a node whose real clients have failed during the work, or nil.
+func (w Work) failedClients(n *v1.Node) *v1.Unproven {
+	for _, u := range n.GetUnproven() {
+		if health.FailedClients(u) && !w.knows(evidence.FailureKey(n, u)) {
+			return u
+		}
+	}
+	return nil
+}
+
+// WithFailedNodes adds the nodes whose real clients have failed during the work, except the one that comes next. An earlier
+// maintenance may have changed them in the same way, and a spare shows that only when it first serves.
+func (w Work) WithFailedNodes(next *v1.Node) Work {
+	w.changed = slices.Clone(w.changed)
+	for _, n := range w.reports.Nodes {
+		if n.GetId() != next.GetId() && node.Live(n) && !isGivenUp(n) && w.failedClients(n) != nil {
+			w.changed = append(w.changed, n)
+		}
+	}
+	return w
+}
+
+func isGivenUp(n *v1.Node) bool {
+	return n.GetSettings().GetCordoned() || n.GetSettings().GetDrain() != nil
 }
 
 // leftBroken is like NewFault, for a node that a verifier saw failing before it was given up. An operator
@@ -81,9 +114,14 @@ func (w Work) leftBroken() *v1.Reason {
 	return nil
 }
 
-// Disproved returns a new failure that a verifier has seen since the services of a changed node started, or
-// nil. Users fail there, or lose mail, so waiting would do more harm.
+// Disproved returns a new failure that a verifier or real clients have seen since the services of a changed node
+// started, or nil. Users fail there, or lose mail, so waiting would do more harm.
 func (w Work) Disproved() *v1.Reason {
+	for _, n := range w.changed {
+		if u := w.failedClients(n); u != nil && w.reports.isProvenSomewhere(u.GetService()) {
+			return u.GetFailure()
+		}
+	}
 	for _, v := range w.reports.Verifiers {
 		wasTried := func(a *v1.Assignment) bool {
 			return evidence.ShouldServe(a) && v.GetRoundTime().AsTime().After(evidence.StartOf(a))
@@ -95,6 +133,11 @@ func (w Work) Disproved() *v1.Reason {
 		}
 	}
 	return nil
+}
+
+// isProvenSomewhere reports whether a service works on some node. Otherwise all nodes may share a fault.
+func (r Reports) isProvenSomewhere(service string) bool {
+	return slices.ContainsFunc(r.Nodes, func(n *v1.Node) bool { return health.Working(n, service) && health.UnprovenOf(n, service) == nil })
 }
 
 // causeOf returns the last changed node that may have caused a fault, or nil.
@@ -113,8 +156,8 @@ func (w Work) mayHaveCaused(n *v1.Node, i evidence.Item) bool {
 
 // MayRepair reports whether the queue of a node stalls. Nothing holds the work on such a node. Other
 // evidence ends with its drain, so a maintenance would take the node and give it back in a loop.
-func (r Reports) MayRepair(node string) bool {
-	return slices.ContainsFunc(r.List(), func(i evidence.Item) bool { return i.Node == node && i.Why.GetCode() == reasons.MailStalls })
+func (r Reports) MayRepair(id string) bool {
+	return slices.ContainsFunc(r.List(), func(i evidence.Item) bool { return i.Node == id && i.Why.GetCode() == reasons.MailStalls })
 }
 
 func (w Work) reason(code string, n *v1.Node, args ...string) *v1.Reason {
