@@ -135,7 +135,7 @@ func TestVerifyIsNotFailedByGreylistingOrOtherRuns(t *testing.T) {
 		second := p.Background("second", p.verifyCommand(accounts.Password)...)
 		round := p.verify(accounts.Password)
 		awaitEnd(t, second)
-		want := []string{"mail-1 smtp-inbound not_tried send", "mail-2 smtp-inbound not_tried send"}
+		want := []string{"mail-1 smtp-inbound not_tried send", "mail-2 smtp-inbound not_tried send", "lb smtp-inbound not_tried send"}
 		if !slices.Equal(round.others(), want) || round.code != 1 || second.ExitCode() != 1 {
 			t.Fatalf("%+v\n%s", round, second.Output())
 		}
