@@ -69,10 +69,11 @@ func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven b
 		if works {
 			result, failure = p.test(v, n, u)
 		}
-		switch result {
-		case passes:
+		switch {
+		// The session must also show in the node's own log. Dovecot may have passed it on, under another name.
+		case result == passes && !health.AwaitsClients(report):
 			return nil, true
-		case pending:
+		case result == pending:
 			next.AwaitsTest, next.Failure = true, cmp.Or(u.GetFailure(), next.GetFailure(), failure)
 		}
 	}
@@ -117,7 +118,8 @@ func (p Proofs) test(v *v1.Verifier, n *v1.Node, u *v1.Unproven) (result, *v1.Re
 		}
 	}
 	failsHere := failing.GetFailures() >= evidence.FailuresInARow && !evidence.OwnerFails(v, failing)
-	ready := moment.Later(changed, health.ReadySince(node.Report(n, service)))
+	report := node.Report(n, service)
+	ready := moment.Later(changed, moment.Later(health.ReadySince(report), health.AwaitsClientsSince(report)))
 	knowsItIsReady := v.GetRoundTime().AsTime().Sub(ready) > learnsWithin
 	losesMail := failing != path
 	switch {

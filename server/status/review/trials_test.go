@@ -38,6 +38,12 @@ func playWithUsers(history string) *watched {
 		case "change":
 			w.Node(id).Assignments[0].ChangeTime, w.changed = timestamppb.New(w.now), append(w.changed, id)
 			w.Node(id).Unproven = []*v1.Unproven{{Service: "imap", ChangeTime: timestamppb.New(w.now), AwaitsTest: true}}
+		case "awaits", "served": // what its agent has seen of clients
+			s := &v1.Signal{Name: "works/clients", Value: health.True, Config: "readable log", ChangeTime: timestamppb.New(w.now)}
+			if verb == "awaits" {
+				s.Value = health.NotApplicable
+			}
+			w.Node(id).Reports[0].Signals = []*v1.Signal{s}
 		case "silence":
 			w.now = w.now.Add(time.Hour)
 		case "door":
@@ -134,6 +140,29 @@ func TestTheNeedForProofStaysOnTheNode(t *testing.T) {
 		if got != want || u != nil && !u.GetAwaitsTest() {
 			t.Errorf("after %s, the node %s (%v), want %s", history, got, u, want)
 		}
+	}
+}
+
+func TestATestProvesANodeOnlyIfItsAgentHasSeenASession(t *testing.T) {
+	for history, wantsFew := range map[string]bool{
+		"owner-b pp change-a awaits-a owner-a pp":          true,
+		"owner-b pp change-a awaits-a owner-a pp served-a": false,
+	} {
+		if u := health.UnprovenOf(playWithUsers(history).Node("a"), "imap"); (u != nil) != wantsFew || u.GetAwaitsTest() {
+			t.Errorf("after %s, its entry is %v", history, u)
+		}
+	}
+}
+
+func TestARoundThatLeftOutAClosedNodeDoesNotEndItsWaitForATest(t *testing.T) {
+	if n := playWithUsers("owner-b pp change-a up awaits-a").Node("a"); health.AwaitsTest(n, "imap") {
+		t.Fatal("a node that the verifier cannot test awaits it")
+	}
+	w := playWithUsers("owner-b pp change-a awaits-a up")
+	n := w.Node("a")
+	n.Reports[0].Signals[0].ChangeTime = timestamppb.New(w.now) // the pause after its failure ends now
+	if n.Unproven = w.Proofs(w.now).Of(n); !health.AwaitsTest(n, "imap") {
+		t.Errorf("its entry is %v", n.GetUnproven())
 	}
 }
 
