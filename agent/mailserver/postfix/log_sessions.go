@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +17,9 @@ import (
 // A session is done if its last line counts a message that was accepted. It has failed if it has offered mail, and
 // Postfix has answered with a failure of its own. A user who has logged in is no stranger: if all of that user's mail
 // is refused, with any code, the session is troubled. All others were refused, or wanted nothing.
+//
+// Postfix logs each refusal of an envelope by a rule, and names the client in warnings about its mistakes. So if it
+// only warns about something else, it has failed, as when a filter before the queue is dead.
 //
 // A login that fails never counts. Even "Connection lost to authentication server" may follow a wrong password, since
 // Dovecot delays its answer for longer than Postfix waits.
@@ -44,6 +48,7 @@ var (
 	// A count such as data=1/3 has one accepted command of three. A refused chunk of BDAT loses its message.
 	accepted    = regexp.MustCompile(` data=[1-9]| bdat=[1-9]\d* `)
 	refusedUser = regexp.MustCompile(` auth=[1-9].* (mail|rcpt|data|bdat)=\d+/`)
+	noEnvelope  = regexp.MustCompile(` auth=[1-9].* (mail|rcpt)=0/`)
 	// The agent's own sessions never have these commands.
 	notOfAgent = regexp.MustCompile(` (data|bdat|auth)=`)
 )
@@ -61,18 +66,23 @@ type sessionLog struct {
 	// warned has the processes of cleanup that have logged a warning since their last line about a message.
 	warned map[string]bool
 	ended  []outcome.Session
+	// nameless counts the failed sessions whose user is unknown.
+	nameless int
 }
 
 // smtpSession is a connection to an smtpd.
 type smtpSession struct {
 	outcome.Session
+	address string
 	isLocal bool
 	// message is the id of its present message, and user is its login.
 	message, user string
 	// sender is the sender or the HELO name in its last refusal. The log has the login only for a message.
 	sender string
-	// warned is true once its smtpd has logged a warning.
-	warned bool
+	// warned is true once its smtpd has logged a warning, and warnedOfItself if that did not name the client.
+	warned, warnedOfItself bool
+	// hasRefusal is true once it has logged a refusal.
+	hasRefusal bool
 }
 
 func newSessionLog(s *Server) *sessionLog {
@@ -122,6 +132,7 @@ func (l *sessionLog) begin(pid, service, address string, now time.Time) {
 		ip, _ := netip.ParseAddr(address)
 		l.open[pid] = &smtpSession{
 			Session: outcome.Session{Service: service, Began: now},
+			address: address,
 			isLocal: ip.IsLoopback() || slices.Contains(l.own, ip),
 		}
 	}
@@ -179,6 +190,7 @@ func (l *sessionLog) readSMTPD(s *smtpSession, pid, text string) {
 		s.judge(reject{step: m[1], codes: m[2], enhanced: m[3], recipient: recipientIn(text)}, s.warned)
 	} else if strings.HasPrefix(text, "warning: ") {
 		s.warned = true
+		s.warnedOfItself = s.warnedOfItself || !strings.Contains(text, s.address)
 	}
 }
 
@@ -190,8 +202,13 @@ func (l *sessionLog) end(s *smtpSession, counts string) {
 		l.ended = append(l.ended, outcome.Session{Service: s.Service, Ending: outcome.Done, Began: s.Began})
 	case s.Ending == outcome.Failed && strings.Contains(counts, " mail=") && !mayBeAgent:
 		l.ended = append(l.ended, s.Session)
+	case noEnvelope.MatchString(counts) && s.warnedOfItself && !s.hasRefusal:
+		l.nameless++ // no line names a user, so no user's own fault explains it
+		s.fail("it refuses their mail, and logs only a warning", strconv.Itoa(l.nameless))
+		l.ended = append(l.ended, s.Session)
 	case refusedUser.MatchString(counts):
-		s.Ending, s.Sign, s.Subject = outcome.Troubled, "it refuses the mail of each user who logs in", cmp.Or(s.user, s.sender)
+		s.Ending, s.Sign = outcome.Troubled, "it refuses the mail of each user who logs in"
+		s.Subject = cmp.Or(s.user, s.sender, s.address)
 		l.ended = append(l.ended, s.Session)
 	}
 }
@@ -209,6 +226,7 @@ func rejectOf(m []string, text string) reject {
 
 // judge takes a refusal. warned says whether its process has logged a warning before.
 func (s *smtpSession) judge(r reject, warned bool) {
+	s.hasRefusal = true
 	// A milter that is lost has the code of one that greylists or defers. But Postfix also warns about it.
 	lostMilter := r.byMilter && warned && r.enhanced[0] == '4' && smtpreply.Of(smtpreply.Recipient, "451 "+r.enhanced+r.words) == smtpreply.ServerFails
 	if !lostMilter && !smtpreply.IsOwnFailure(r.enhanced) {

@@ -55,8 +55,10 @@ func TestASessionEndsAsPostfixsCodesAndCountsSay(t *testing.T) {
 			queues + "C warning: 4B5E99: body_checks map lookup problem -- message not accepted, try again later" + noData,
 			queues + "C warning: milter inet:127.0.0.1:9: can't read SMFIC_BODYEOB reply packet header: Success\nC 4B5E99: " + byMilter + noData,
 			queues + "M warning: process /usr/lib/postfix/sbin/smtpd pid 7 killed by signal 11",
+			connects + "S warning: connect to proxy filter 127.0.0.1:10080: Connection refused" + leaves + "auth=1 mail=1 rcpt=0/1 commands=3/4",
 		},
 		outcome.Troubled: {
+			connects + "S warning: Illegal address syntax from unknown[192.0.2.1] in RCPT command: <a b>" + leaves + "auth=1 mail=1 rcpt=0/1 commands=3/4",
 			refuses + "553 5.7.1 <a@b.test>: Sender address rejected: not owned by user ann" + fromTo + leaves + "auth=1 mail=1 rcpt=0/1 commands=3/4",
 			queues + "S warning: 4B5E99: queue file size limit exceeded" + leaves + "auth=1 mail=1 rcpt=1 data=0/1 commands=4/5",
 		},
