@@ -136,6 +136,8 @@ func (s *Service) weight() uint32 {
 	if traits.Of(s.name()).Sticky || s.history.LacksRoom(time.Now()) {
 		return uint32(full)
 	}
+	// A weight that the leader has lowered is not lowered again, or an unproven node would wait long for its first client.
+	normal := max(full, time.Duration(s.m.ack.GetNormalWeights()[s.name()]))
 	ready := min(time.Since(s.readySince), fullWeightAfter)
-	return uint32(max(1, full/10, full*ready/fullWeightAfter))
+	return uint32(min(full, max(1, normal/10, normal*ready/fullWeightAfter)))
 }

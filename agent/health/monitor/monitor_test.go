@@ -62,6 +62,7 @@ func TestBalancersHearOfStartsFailuresAndDrains(t *testing.T) {
 			{"a start", func() { probe(starting) }, down},
 			{"its probe", func() { probe(serving) }, ready(10)},
 			{"half of the time", func() { time.Sleep(fullWeightAfter / 2) }, ready(50)},
+			{"a low weight meanwhile", func() { m.Hear(lowered(true)) }, ready(15)},
 			{"a weight", func() { m.Hear(&v1.HeartbeatAck{Weights: map[string]uint32{"imap": 40}}); time.Sleep(time.Hour) }, ready(40)},
 			{"a temporary one", func() { m.Hear(lowered(true)); time.Sleep(loweredFor - time.Second) }, ready(15)},
 			{"a member without a leader", func() { m.Hear(lowered(false)); time.Sleep(time.Second) }, ready(40)},
