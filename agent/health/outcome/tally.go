@@ -13,7 +13,8 @@ const (
 	// lastsFor is how long that must go on. A closed node gets no client that could show its recovery, so a shorter
 	// fault must not close it. The other parts notice a longer one, and its end, if they can see it at all.
 	lastsFor = 10 * time.Second
-	// A failure ends after a pause without a failed session. The pause doubles until a session is done.
+	// A failure ends after a pause without a failed session. Until a session is done, a single failed one brings
+	// it back, and doubles the pause.
 	firstPause   = 30 * time.Second
 	longestPause = 15 * time.Minute
 )
@@ -83,7 +84,8 @@ func (t *tally) add(s Session, now time.Time) {
 		return
 	}
 	t.lastFailed = now
-	if t.failed.add(s.Subject, failsFrom, now) && t.Verdict != fails {
+	hasLasted, hasReturned := t.failed.add(s.Subject, failsFrom, now), t.Pause > 0
+	if (hasLasted || hasReturned) && t.Verdict != fails {
 		t.Verdict, t.Sign = fails, s.Sign
 		t.Pause = min(max(2*t.Pause, firstPause), longestPause)
 	}
