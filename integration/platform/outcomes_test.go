@@ -169,6 +169,26 @@ func TestANodeWhoseClientsFailIsClosedAndLaterTriedAgain(t *testing.T) {
 	t.Logf("they are open %.0f s after the retry", time.Since(retried).Seconds())
 }
 
+func TestStatusNamesAnOwnerWhoseDeliveriesFail(t *testing.T) {
+	require.Slow(t)
+	t.Parallel()
+	p := boot(t, platform.Options{Hosts: 3, Configure: forUsers})
+	if p == nil {
+		return
+	}
+	p.turnUsersOn()
+	broken := p.Hosts[1]
+	dovecotSetting("protocol lmtp {\n mail_location = maildir:/srv/missing/%n\n}")(broken)
+	began := time.Now()
+	await.Within(t, platform.Bound, time.Second/2, "its agent reports that", func() error {
+		p.Must(p.ClientOf(p.Hosts[0].Net.Address).HandIn(p.NewMessage(platform.Far, p.NextUser())))
+		value := p.clientsPart(broken)["imap"]
+		return unless(value == "unknown" && p.StatusOK() != nil, "the part is "+value)
+	})
+	t.Logf("after %.0f s: %s", time.Since(began).Seconds(), p.CLI("status"))
+	p.Must(p.noneClosed())
+}
+
 // The faults below come from public reports. In each, a check or real mail once misled Roster.
 
 func TestADeadPolicyServerIsFoundBeforeAVerificationOfRecipients(t *testing.T) {

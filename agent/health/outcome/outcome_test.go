@@ -35,6 +35,9 @@ func (l *plainLog) Read(line string, now time.Time) Line {
 	if ending, has := map[string]Ending{"done": Done, "failed": Failed, "troubled": Troubled}[word]; has {
 		l.ended = append(l.ended, Session{Service: "imap", Ending: ending, Subject: subject, Sign: word, Began: now})
 	}
+	if ending, has := map[string]Ending{"stored": Done, "deferred": Failed}[word]; has {
+		l.ended = append(l.ended, Session{Service: "lmtp", Ending: ending, Subject: subject, Sign: word, Began: now})
+	}
 	return OfSession
 }
 
@@ -173,6 +176,15 @@ func TestAFailureEndsAfterAPauseThatDoubles(t *testing.T) {
 	})
 }
 
+func TestOneFailedSessionBringsAFailureBack(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.sessions("failed", lastsFor)
+		h.lasts(fails)
+		h.log("failed ann")
+		h.is(fails)
+	})
+}
+
 func TestAFailureEndsWithARepair(t *testing.T) {
 	for name, repair := range map[string]func(*host){
 		"a reload":           func(h *host) { h.log("failed zoe", "loaded") },
@@ -241,6 +253,17 @@ func TestErrorsOfUnknownEffectGiveNoResultAndOnlyANoteIfTheyWereAlwaysThere(t *t
 			h.sessions("troubled", Interval)
 		}
 		h.is(unclear)
+	})
+}
+
+func TestFailuresOfASideServiceLeaveNoResultUntilOneOfItsSessionsIsDone(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.part = h.watch.PartWith("imap", "lmtp")
+		h.sessions("deferred", lastsFor)
+		h.log("done ann")
+		h.is(unclear)
+		h.log("stored ann")
+		h.is(serves)
 	})
 }
 

@@ -2,6 +2,7 @@ package outcome
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"path/filepath"
 	"sync"
@@ -56,6 +57,27 @@ func (w *Watch) Part(service string) checkpart.Part {
 	}
 }
 
+// PartWith is like Part. It also has no result while the sessions of a side service fail, which has no part of its own.
+// An example is LMTP at a Unix socket.
+func (w *Watch) PartWith(service, side string) checkpart.Part {
+	p := w.Part(service)
+	p.Try = func(ctx context.Context, attempt checkpart.Attempt) error {
+		err := w.try(ctx, service, attempt)
+		if attempt.FailsBeside == nil || errors.Is(err, check.ErrUnhealthy) {
+			return err
+		}
+		if is := w.settle(side, attempt.FailsBeside(service, checkpart.Clients)); is.Verdict == fails {
+			return diagnosis.Errorf("its clients of %s get nothing done: %s; fix: read the daemon's log, and remove the cause", side, is.Sign)
+		}
+		return err
+	}
+	p.Retry = func() {
+		w.change(service, (*tally).retry)
+		w.change(side, (*tally).retry)
+	}
+	return p
+}
+
 // LastDone returns a time after which a session of a service has begun that was done, or zero.
 func (w *Watch) LastDone(service string) time.Time {
 	read := w.change(service, func(*tally) {}).lastDone
@@ -90,14 +112,19 @@ func (w *Watch) try(ctx context.Context, service string, attempt checkpart.Attem
 	if f := &w.follower; f.probed.IsZero() && attempt.Answers(service) {
 		f.probed = f.looked
 	}
-	is := w.change(service, func(t *tally) {
+	is := w.settle(service, isExplained)
+	w.save()
+	return w.result(is)
+}
+
+// settle ends a failure whose pause is over, or that another part explains. It returns what is left.
+func (w *Watch) settle(service string, isExplained bool) standing {
+	return w.change(service, func(t *tally) {
 		t.wait(time.Now())
 		if isExplained {
 			t.pardon()
 		}
-	})
-	w.save()
-	return w.result(is.standing)
+	}).standing
 }
 
 // look passes the new sessions to the tallies.

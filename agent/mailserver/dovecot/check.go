@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"roster/agent/health/envelope"
@@ -37,7 +38,11 @@ func (s *Server) CheckParts() []checkpart.Part {
 	login.Does += ", but not in a pool with `users`"
 	all := append(store.Parts(), users, passwords, login)
 	for _, service := range s.daemon.Spec.Names() {
-		if servicesOfPrograms[service] != "" {
+		switch {
+		case service == "imap" && !slices.Contains(s.daemon.Spec.Names(), "lmtp"):
+			// With `users`, deliveries to other owners hide a failure from each Postfix.
+			all = append(all, s.outcomes.PartWith(service, "lmtp"))
+		case servicesOfPrograms[service] != "":
 			all = append(all, s.outcomes.Part(service))
 		}
 	}
