@@ -64,7 +64,7 @@ func TestARetryForgetsThatTheClientsOfASpareHaveFailed(t *testing.T) {
 	failed := []*v1.Unproven{{Service: "imap", Failure: reasons.Quote("their sessions end with an error")}}
 	b.mustDo(&storev1.SetUnproven{Node: "node-1", NodeIndex: b.m.State().Node("node-1").GetIndex(), Unproven: failed})
 	b.mustDo(&storev1.RetryNode{Id: "node-1"})
-	if u := health.UnprovenOf(b.m.State().Node("node-1"), "imap"); u == nil || health.FailedClients(u) {
+	if u := health.UnprovenOf(b.m.State().Node("node-1"), "imap"); u == nil || node.FailedClients(u) {
 		t.Errorf("it must be unproven, without a failure: %v", u)
 	}
 	b.refuse(reasons.NothingFailed, &storev1.RetryNode{Id: "node-1"})

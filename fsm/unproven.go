@@ -6,7 +6,6 @@ import (
 
 	"roster/fsm/schema"
 	"roster/internal/evidence"
-	"roster/internal/health"
 	"roster/internal/node"
 	"roster/internal/slice"
 	storev1 "roster/proto/roster/store/v1"
@@ -52,7 +51,7 @@ func (d *draft) markUnproven(after *v1.Node, service string) {
 func forgetFailedClients(after *v1.Node, chosen func(service string) bool) (changed bool) {
 	after.Unproven = slices.Clone(after.GetUnproven())
 	for i, u := range after.GetUnproven() {
-		if chosen(u.GetService()) && health.FailedClients(u) {
+		if chosen(u.GetService()) && node.FailedClients(u) {
 			after.Unproven[i], changed = &v1.Unproven{Service: u.GetService(), ChangeTime: u.GetChangeTime()}, true
 		}
 	}
@@ -60,7 +59,7 @@ func forgetFailedClients(after *v1.Node, chosen func(service string) bool) (chan
 }
 
 func hasFailedClients(n *v1.Node) bool {
-	return slices.ContainsFunc(n.GetUnproven(), health.FailedClients)
+	return slices.ContainsFunc(n.GetUnproven(), node.FailedClients)
 }
 
 // hasTested reports whether a service has passed the test of a verifier on some node.

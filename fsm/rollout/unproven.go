@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"roster/internal/health"
-	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
@@ -64,7 +63,8 @@ func (p Proofs) against(leaving *v1.Node, service string, earlier []*v1.Move) *v
 		return nil
 	}
 	// The work that follows the drain of a maintenance may be the same that has broken the peer.
-	if maintenance.OwnsDrain(leaving) || len(failed) == len(peers) || p.isAtFloorWithoutFailed(service, earlier) {
+	isForWork := leaving.GetSettings().GetDrain() != nil && !node.DrainedByOperator(leaving)
+	if isForWork || len(failed) == len(peers) || p.isAtFloorWithoutFailed(service, earlier) {
 		return holds(reasons.ProofFailed, failed[0])
 	}
 	return nil

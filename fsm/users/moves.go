@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"roster/internal/health"
+	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/internal/users/usergroup"
 	"roster/proto/reasons"
@@ -150,7 +151,7 @@ func (t *table) plan() (m moves) {
 			m.held = cmp.Or(m.held, why)
 		case why == nil && well && t.givesUp(h, to, leaves):
 			m.offline = m.offline.Or(groups)
-		case leaves && (!unproven || h.drainedByOperator()):
+		case leaves && (!unproven || node.DrainedByOperator(h.node)): // no verifier holds that drain
 			m.addLeaving(h, groups, t.c.Now)
 		}
 	}

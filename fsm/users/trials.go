@@ -63,9 +63,3 @@ func (h *host) failedItsTest() bool {
 func (h *host) awaitsLogins() bool {
 	return health.UnprovenOf(h.node, "imap") != nil && node.Assignment(h.node, "imap") != nil
 }
-
-// drainedByOperator reports whether an operator has drained a host. No verifier holds that drain.
-func (h *host) drainedByOperator() bool {
-	drain := h.node.GetSettings().GetDrain()
-	return drain != nil && (drain.GetMaintenance() == 0 || drain.GetOutlastsMaintenance())
-}

@@ -27,10 +27,6 @@ func FailsTest(n *v1.Node, service string) bool {
 	return AwaitsTest(n, service) && UnprovenOf(n, service).GetFailure() != nil
 }
 
-// FailedClients reports whether the real clients of a service that no verifier tests have failed, and none has worked
-// since. Its agent soon calls such a service ready again, but only to try further clients.
-func FailedClients(u *v1.Unproven) bool { return u.GetFailure() != nil && !u.GetAwaitsTest() }
-
 // addProof counts a ready peer by its proof, unless it may leave its clients to other peers.
 func (t *tally) addProof(s subject, by int) {
 	if s.report.GetUnsteady() || readCertificate(s).value == False {

@@ -127,3 +127,9 @@ func (l Remaining) Reason(node string) *v1.Reason {
 	return reasons.New(reasons.LeftOnNode, "node", node, "open", reasons.List(open), "tasks", reasons.List(tasks), "messages", QueuedArg(l),
 		"percent", reasons.NumberOrEmpty(usergroup.Percent(int(l.UserGroups))))
 }
+
+// DrainedByOperator reports whether an operator has drained a node, and not only a maintenance.
+func DrainedByOperator(n *v1.Node) bool {
+	drain := n.GetSettings().GetDrain()
+	return drain != nil && (drain.GetMaintenance() == 0 || drain.GetOutlastsMaintenance())
+}

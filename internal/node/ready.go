@@ -95,3 +95,7 @@ func Exists(r *v1.ServiceReport) bool {
 func CountsUnproven(n *v1.Node, service string) bool {
 	return slice.Find(Report(n, service).GetNotices(), (*v1.Notice).GetCode, reasons.CheckNeverPassed) != nil && CountsForFloor(n, service)
 }
+
+// FailedClients reports whether the real clients of a service that no verifier tests have failed, and none has worked
+// since. Its agent soon calls such a service ready again, but only to try further clients.
+func FailedClients(u *v1.Unproven) bool { return u.GetFailure() != nil && !u.GetAwaitsTest() }

@@ -41,14 +41,14 @@ func (t *sources) unprovenNodes() []*problem {
 func (t *sources) isFailedSpare(n *v1.Node, u *v1.Unproven) bool {
 	isIdle := node.Live(n) && !evidence.ShouldServe(node.Assignment(n, u.GetService()))
 	isGivenUp := n.GetSettings().GetCordoned() || isDrained(n)
-	return health.FailedClients(u) && isIdle && !isGivenUp && maintenance.Active(t.in.State.Maintenance())
+	return node.FailedClients(u) && isIdle && !isGivenUp && maintenance.Active(t.in.State.Maintenance())
 }
 
 // unproven returns the problem of one service, or nil.
 func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
 	id, service := n.GetId(), u.GetService()
 	if u.GetFailure() != nil {
-		why := reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service, "clients", reasons.Flag(health.FailedClients(u)))
+		why := reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service, "clients", reasons.Flag(node.FailedClients(u)))
 		p := fault(reasons.With(why, u.GetFailure()))
 		if t.hasNoClients(n, service) || t.isFailedSpare(n, u) {
 			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))

@@ -79,7 +79,7 @@ func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven b
 	}
 	switch {
 	case next.GetAwaitsTest():
-	case health.FailedClients(u):
+	case node.FailedClients(u):
 		next.Failure = u.GetFailure()
 	case health.FailsRealClients(report) && isSick(n, service):
 		next.Failure = withoutFix(cmp.Or(diagnosis.QuoteDetail(report), health.Why(n, service)))
@@ -154,7 +154,7 @@ func lostDeliveries(v *v1.Verifier) (lost *v1.VerifyPath) {
 // awaitedBy returns the verifiers for which an unproven service waits. After a failed test, it also waits for one that
 // is silent or fails everywhere: real clients must not try what is known to be broken.
 func (p Proofs) awaitedBy(u *v1.Unproven) []*v1.Verifier {
-	if u.GetFailure() == nil || health.FailedClients(u) {
+	if u.GetFailure() == nil || node.FailedClients(u) {
 		return p.testersOf(u.GetService())
 	}
 	return slice.Filter(p.reports.Verifiers, func(v *v1.Verifier) bool { return evidence.AnyPathOf(v, u.GetService(), evidence.HasPassed) })

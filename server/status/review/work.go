@@ -77,7 +77,7 @@ func (w Work) NewFault() *v1.Reason {
 // failedClients returns a service of a node whose real clients have failed during the work, or nil.
 func (w Work) failedClients(n *v1.Node) *v1.Unproven {
 	for _, u := range n.GetUnproven() {
-		if health.FailedClients(u) && !w.knows(evidence.FailureKey(n, u)) {
+		if node.FailedClients(u) && !w.knows(evidence.FailureKey(n, u)) {
 			return u
 		}
 	}
