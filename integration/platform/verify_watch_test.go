@@ -22,6 +22,12 @@ import (
 func (p *fixture) watchMail(more ...string) *cluster.Process {
 	p.T.Helper()
 	await.Within(p.T, platform.Bound, time.Second, "all works", p.allWorks)
+	return p.startVerifier(more...)
+}
+
+// startVerifier is like watchMail, also beside a spare.
+func (p *fixture) startVerifier(more ...string) *cluster.Process {
+	p.T.Helper()
 	watch := p.Background("verifier", p.verifyCommand(accounts.Password, append(more, "--watch", "--name", "outside")...)...)
 	await.True(p.T, platform.Bound, "a round has passed", func() bool { return strings.Contains(watch.Output(), "state=OK") })
 	return watch
