@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -76,12 +74,7 @@ func (d *draft) giveBack(e *v1.MaintenanceNode, why *v1.Reason) {
 	failure := e.GetFailure()
 	d.enterPhase(e, maintenance.Pending)
 	e.Failure, e.Waiting = failure, why
-	drain := d.nodes.get(e.GetNode()).GetSettings().GetDrain()
 	d.releaseNode(e)
-	// A replacement whose clients have failed must not keep the slot. It would try further clients after each pause.
-	if slices.ContainsFunc(d.nodes.list(), hasFailedClients) {
-		d.freeSlots(e, drain)
-	}
 }
 
 // releaseNode cancels the drain that this maintenance or an earlier one has made. An operator's drain stays.

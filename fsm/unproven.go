@@ -58,10 +58,6 @@ func forgetFailedClients(after *v1.Node, chosen func(service string) bool) (chan
 	return changed
 }
 
-func hasFailedClients(n *v1.Node) bool {
-	return slices.ContainsFunc(n.GetUnproven(), node.FailedClients)
-}
-
 // hasTested reports whether a service has passed the test of a verifier on some node.
 func (d *draft) hasTested(service string) bool {
 	return slices.ContainsFunc(d.verifiers.list(), func(v *v1.Verifier) bool { return evidence.AnyPathOf(v, service, evidence.HasPassed) })
