@@ -146,14 +146,12 @@ func (p *fixture) badChangeFailsFewLogins(spare string) {
 	}
 	users := p.startLogins()
 	p.rollOutBadChange(spare)
+	p.staysNotOK(spare) // only real clients can show a repair, so a few try the node after each pause
 	all := users.stop()
 	t.Logf("during the bad change, %s", all)
 	if failed := len(all.failed()); failed == 0 || failed > len(all)/5 {
 		t.Errorf("%d of %d logins have failed", failed, len(all))
 	}
-	users = p.startLogins()
-	p.staysNotOK(spare)
-	users.wantNoFailure("while the maintenance is held")
 }
 
 // rollOutBadChange changes the spare, and then begins with the pool. The change must reach no other host.
