@@ -2,6 +2,7 @@ package incident
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,13 +11,15 @@ import (
 
 	"roster/internal/explain"
 	"roster/internal/slice"
+	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
 
-// admit gives an incident to each waiting fault that has lasted long enough.
-func (t *Tracker) admit(now time.Time) {
+// admit gives an incident to each waiting fault that has lasted long enough. present has all faults of the status.
+func (t *Tracker) admit(present []fault, now time.Time) {
 	earlier := t.incidentsByKey()
 	again := t.withTheSameNodes(earlier)
+	maps.DeleteFunc(again, func(i *tracked, hasSameNodes bool) bool { return !hasSameNodes || !t.repeatsMainCause(i, present) })
 	// A silent member is the first sign of its lost host, so that incident begins with it.
 	hostIsLost := slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.counts() && isSilence(s.cause) })
 	due := slice.Filter(t.waiting, func(s *sighting) bool {
@@ -96,22 +99,42 @@ func (t *Tracker) withTheSameNodes(earlier map[string][]*tracked) map[*tracked]b
 		if len(i.GetNodes()) == 0 {
 			again[i] = shared[i] == failing // a lost host is not the return of its member's fault
 		} else {
-			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing) && t.repeatsMainCause(i)
+			again[i] = 2*shared[i] > max(len(i.GetNodes()), failing)
 		}
 	}
 	return again
 }
 
-// repeatsMainCause reports whether the main cause of an incident is true again for all its nodes. Otherwise an incident
+// repeatsMainCause reports whether all that the main cause of an incident says is true again. Otherwise an incident
 // that began again would name a fault that is not there.
-func (t *Tracker) repeatsMainCause(i *tracked) bool {
+func (t *Tracker) repeatsMainCause(i *tracked, present []fault) bool {
 	if i.GetEndTime() == nil {
 		return true
 	}
-	failsAgain := func(node string) bool {
-		return slices.ContainsFunc(t.waiting, func(s *sighting) bool { return s.node == node && i.knows(s.fault) })
+	origins := map[*origin]bool{}
+	for _, f := range present {
+		origins[f.origin] = true
 	}
-	return !slices.ContainsFunc(explain.Nodes(cmp.Or(i.GetCauses()...)), func(node string) bool { return !failsAgain(node) })
+	for _, s := range t.waiting { // a short fault may be gone already
+		origins[s.origin], origins[s.atFirst] = true, true
+	}
+	main := cmp.Or(i.GetCauses()...)
+	signature := signatureOf(main, t.nodes)
+	repeats, failsAgain := false, map[string]bool{}
+	for o := range origins {
+		isSameFault := o.signature == signature || o.signature == reasons.NodeSuspect && signature == reasons.NodeDown
+		if isSameFault && sameArguments(main, o.cause, particulars...) && sameArguments(main, o.cause, "step", "working") {
+			repeats = true
+			for _, name := range nodesAndMembers(o.cause) {
+				failsAgain[name] = true
+			}
+		}
+	}
+	return repeats && !slices.ContainsFunc(nodesAndMembers(main), func(name string) bool { return !failsAgain[name] })
+}
+
+func nodesAndMembers(cause *v1.Reason) []string {
+	return explain.Values(cause, "node", "nodes", "member", "members")
 }
 
 // beganWith returns the incident that began together with a fault, or from which it may follow. It may return nil.

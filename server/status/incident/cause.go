@@ -3,6 +3,7 @@ package incident
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -37,7 +38,16 @@ func signatureOf(cause *v1.Reason, nodes Nodes) string {
 		author := nodes(cmp.Or(explain.Nodes(cause)...))
 		return cause.GetCode() + " " + strings.ToLower(explain.Fault(author, diagnosis.Quoted(cause)))
 	}
-	return cause.GetCode()
+	// A balancer that has lost its power has another fault than one that does not listen.
+	return strings.Join(append([]string{cause.GetCode()}, explain.Values(cause, "name", "how")...), " ")
+}
+
+// particulars are the arguments of a cause that say what has failed, and how. Unlike nodes, they cannot be joined.
+var particulars = []string{"name", "verifier", "identity", "address", "via", "pool", "store", "how"}
+
+// sameArguments reports whether two causes are equal in some arguments.
+func sameArguments(a, b *v1.Reason, names ...string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return a.GetArgs()[name] != b.GetArgs()[name] })
 }
 
 // isFailedCheck reports whether the message of a cause says what has failed. That of a daemon that does not
@@ -67,14 +77,24 @@ func addOwnCause(i *v1.Incident, cause *v1.Reason) {
 
 // joined returns one cause for a known one and the same cause at a later time.
 func joined(known, cause *v1.Reason) *v1.Reason {
-	if known.GetCode() != reasons.SafeModeSilent {
-		return withNames(known, cause, "nodes", "members", "addresses", "daemons")
+	switch known.GetCode() {
+	case reasons.SafeModeSilent: // it counts the nodes that were silent at one time
+		if len(explain.Nodes(cause)) > len(explain.Nodes(known)) {
+			return cause
+		}
+		return known
+	case reasons.BalancerFails: // it counts the balancers that worked at the worst time
+		if workingBalancers(cause) < workingBalancers(known) {
+			return cause
+		}
+		return known
 	}
-	// It counts the nodes that were silent at one time.
-	if len(explain.Nodes(cause)) > len(explain.Nodes(known)) {
-		return cause
-	}
-	return known
+	return withNames(known, cause, "nodes", "members", "addresses", "daemons")
+}
+
+func workingBalancers(cause *v1.Reason) int {
+	count, _ := strconv.Atoi(cause.GetArgs()["working"]) // the cause of the only balancer has no count
+	return count
 }
 
 // explains reports whether another cause may be only a sign of this one. A sick daemon does not explain why
@@ -100,7 +120,7 @@ func indexOfCause(all []*v1.Reason, cause *v1.Reason) int {
 // sameCause reports whether one cause can stand for another. The message of a node changes over time, but
 // it says nothing about a node with another message. For a failed check, another message is another cause.
 func sameCause(a, b *v1.Reason) bool {
-	if a.GetCode() != b.GetCode() {
+	if a.GetCode() != b.GetCode() || !sameArguments(a, b, particulars...) {
 		return false
 	}
 	if strings.EqualFold(diagnosis.SharedFault(diagnosis.Quoted(a), nil), diagnosis.SharedFault(diagnosis.Quoted(b), nil)) {

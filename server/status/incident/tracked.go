@@ -182,14 +182,14 @@ func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string)
 	}
 }
 
-// continuesWith reports whether a fault with one of its keys belongs to an incident. After its node has
+// continuesWith reports whether a fault with one of its keys belongs to an incident. After its subject has
 // worked again, another cause does not. Neither does a host that is lost long after its member.
 func (i *tracked) continuesWith(f fault, now time.Time) bool {
 	isFirstHost := len(i.GetNodes()) == 0 && explain.Is(f.cause, reasons.NodeDown)
 	if isFirstHost && now.Sub(i.GetStartTime().AsTime()) >= together {
 		return false
 	}
-	return i.goesOn() || !explain.Is(f.cause, serviceFaults...) || i.knows(f)
+	return i.goesOn() || isOfMembers(f.cause) || i.knows(f)
 }
 
 // goesOn reports whether an incident has not recovered.

@@ -96,7 +96,7 @@ func (t *Tracker) Observe(s *v1.Status, nodes Nodes, now time.Time) {
 	t.forget(now)
 	faults := faultsIn(s, nodes)
 	t.sort(faults, now)
-	t.admit(now)
+	t.admit(faults, now)
 
 	// All findings about a service have its effect. It belongs to the incident that began last.
 	var taken []*v1.Reason
