@@ -146,7 +146,8 @@ func (t *Tracker) beganWith(s *sighting) *tracked {
 		if weight(s.cause) == 0 && s.first.Sub(i.changed) < together {
 			return true
 		}
-		if !i.recovered.IsZero() && s.first.After(i.recovered) && !i.knows(s.fault) {
+		hadRecovered := !i.recovered.IsZero() && s.first.After(i.recovered)
+		if (hadRecovered || i.hasOwnSymptom(s.first)) && !i.knows(s.fault) {
 			return false
 		}
 		// A fault that flaps returns all the time, so a return takes no new cause on other nodes.

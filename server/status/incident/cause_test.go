@@ -103,3 +103,67 @@ func TestALesserCauseDoesNotReopenAnIncident(t *testing.T) {
 	n.pass(time.Minute, ldap)
 	n.expectCauses(t, causes(redis.GetCause(), ldap.GetCause()), causes(ldap.GetCause()))
 }
+
+func failedTest(nodes, step string) *v1.Finding {
+	return findingOf(reasons.New(reasons.VerifyFails, "verifier", "office", "nodes", nodes, "step", step), reasons.EffectMayFail)
+}
+
+func TestThreeFaultsOfTheSameNodesKeepTheirCauses(t *testing.T) {
+	blocked := func(name string) *v1.Finding {
+		return findingOf(reasons.New(reasons.BalancerCannotUse, "name", name, "nodes", "a,b,c"), reasons.EffectMayFail)
+	}
+	atBalancer := func(step string) *v1.Finding {
+		return findingOf(reasons.New(reasons.VerifyFails, "verifier", "office", "via", "lb8", "step", step), reasons.EffectMayFail)
+	}
+	greeting, plugin := atBalancer("greeting"), failedCheck("a,b,c", "no plugin")
+	for _, newLeaders := range []bool{false, true} {
+		n := newNight()
+		pass := func(d time.Duration, found ...*v1.Finding) {
+			n.pass(d, found...)
+			if newLeaders {
+				n.changeLeader()
+			}
+		}
+		pass(9*time.Second, blocked("lb8"), blocked("lb9"))
+		pass(135*time.Second, blocked("lb8"), blocked("lb9"), greeting)
+		pass(5 * time.Minute)
+		pass(70*time.Second, atBalancer("arrive"), failedTest("a,b,c", "arrive"))
+		pass(150*time.Second, failedTest("b", "arrive"))
+		pass(17*time.Second, failedTest("b", "arrive"), finding(reasons.ObservationUnknown, "a", reasons.EffectUnknown))
+		pass(time.Minute, plugin, failedTest("b", "arrive"))
+		pass(2*time.Minute, failedTest("b", "arrive"))
+		pass(time.Minute)
+		n.expectCauses(t, causes(blocked("lb8").GetCause(), blocked("lb9").GetCause(), greeting.GetCause()),
+			causes(failedTest("a,b,c", "arrive").GetCause(), atBalancer("arrive").GetCause()), causes(plugin.GetCause()))
+		n.expect(t, "a,b,c BALANCER_CANNOT_USE EFFECT_MAY_FAIL 1 2m24s", "a,b,c VERIFY_FAILS EFFECT_MAY_FAIL 1 6m57s",
+			"a,b,c DAEMON_FAILS EFFECT_UNSERVED 1 1m17s")
+	}
+}
+
+func TestACauseExplainsOnlyASymptomThatHasJustBegun(t *testing.T) {
+	symptom, doubt, cause := failedTest("a", "read"), finding(reasons.ObservationUnknown, "a", reasons.EffectUnknown), failedCheck("a", "no plugin")
+	for name, c := range map[string]struct {
+		// before has what status says in each 5 s before the cause.
+		before      [][]*v1.Finding
+		isExplained bool
+	}{
+		"a short symptom":         {[][]*v1.Finding{{symptom}, {symptom}}, true},
+		"a long doubt":            {slices.Repeat([][]*v1.Finding{{doubt}}, 18), true},
+		"a long symptom":          {slices.Repeat([][]*v1.Finding{{symptom}}, 18), false},
+		"a symptom that ended":    {[][]*v1.Finding{{symptom}, nil}, false},
+		"a symptom that returned": {[][]*v1.Finding{{symptom}, nil, {symptom}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNight()
+			for _, found := range c.before {
+				n.pass(5*time.Second, found...)
+			}
+			n.pass(time.Minute, cause)
+			if c.isExplained {
+				n.expectCauses(t, causes(cause.GetCause()))
+			} else {
+				n.expectCauses(t, causes(symptom.GetCause()), causes(cause.GetCause()))
+			}
+		})
+	}
+}

@@ -109,7 +109,7 @@ func (i *tracked) addFaults(faults []fault) (origins []*origin, nodes map[*origi
 	return origins, nodes
 }
 
-// outlastsAfter is how long a symptom may go on after its cause before it is a cause too.
+// outlastsAfter is how long a symptom may go on without a known cause before it is a cause itself.
 const outlastsAfter = time.Minute
 
 // noteLastingSymptoms records unknown health that the known causes no longer explain. For example, a process
@@ -189,7 +189,18 @@ func (i *tracked) continuesWith(f fault, now time.Time) bool {
 	if isFirstHost && now.Sub(i.GetStartTime().AsTime()) >= together {
 		return false
 	}
-	return i.goesOn() || isOfMembers(f.cause) || i.knows(f)
+	takesNewCauses := i.goesOn() && !i.hasOwnSymptom(now)
+	return takesNewCauses || isOfMembers(f.cause) || i.knows(f)
+}
+
+// hasOwnSymptom reports whether an incident has only symptoms, and a later cause cannot explain them. They have lasted
+// by themselves, or have ended once. For example, a firewall fails a verifier's test for minutes, and then a daemon
+// gets sick. A silence or an unknown effect still waits for its explanation.
+func (i *tracked) hasOwnSymptom(now time.Time) bool {
+	if weight(cmp.Or(i.GetCauses()...)) != 1 || slices.ContainsFunc(i.GetCauses(), isSilence) || explain.Is(i.GetEffect(), reasons.EffectUnknown) {
+		return false
+	}
+	return now.Sub(i.GetStartTime().AsTime()) >= outlastsAfter || i.GetOccurrences() > 1
 }
 
 // goesOn reports whether an incident has not recovered.

@@ -131,7 +131,7 @@ func (t *Tracker) sort(all []fault, now time.Time) {
 	}
 	present := map[*tracked][]fault{}
 	for _, f := range all {
-		i := newest(owners[f.key], func(i *tracked) bool { return i.GetEndTime() == nil && i.continuesWith(f, now) })
+		i := continuedBy(f, owners[f.key], now)
 		var known bool
 		if f.onset, known = onsets[f.phase()]; !known {
 			f.onset = t.onsetOf(f, now)
@@ -167,6 +167,16 @@ func (t *Tracker) sort(all []fault, now time.Time) {
 		s.miss(now)
 		return !s.counts()
 	})
+}
+
+// continuedBy returns the incident that a fault continues among those with its key, or nil. A symptom that has its own
+// incident stays there, also when a newer one has the same node.
+func continuedBy(f fault, owners []*tracked, now time.Time) *tracked {
+	isOwn := func(i *tracked) bool { return i.goesOn() && i.hasOwnSymptom(now) && weight(f.cause) == 1 && i.knows(f) }
+	if own := newest(owners, isOwn); own != nil {
+		return own
+	}
+	return newest(owners, func(i *tracked) bool { return i.GetEndTime() == nil && i.continuesWith(f, now) })
 }
 
 // adopt returns a fault that continues an incident. An earlier leader may have known its effect already.
