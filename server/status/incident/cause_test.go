@@ -167,3 +167,20 @@ func TestACauseExplainsOnlyASymptomThatHasJustBegun(t *testing.T) {
 		})
 	}
 }
+
+func TestTheMainCauseIsThatOfTheWorstEffectAlsoIfItIsKnownLater(t *testing.T) {
+	offline := func(f *v1.Finding, percent string) *v1.Finding {
+		return with(f, reasons.New(reasons.UsersOffline, "store", "nfs", "percent", percent))
+	}
+	postfix := with(failedCheck("a", "no tables"), effect(reasons.EffectServed, "smtp-inbound"))
+	dovecot, lost := offline(failedCheck("a", "no users"), "34"), offline(down("c"), "33")
+	n := newNight()
+	n.pass(5*time.Second, suspect("c"), postfix)
+	n.pass(6*time.Second, offline(finding(reasons.UserHostLost, "c", ""), "33"), postfix)
+	n.pass(4*time.Second, lost, postfix)
+	n.pass(18*time.Second, lost, dovecot, postfix)
+	n.changeLeader()
+	n.pass(time.Minute, dovecot, lost, postfix)
+	n.pass(time.Minute)
+	n.expectCauses(t, causes(lost.GetCause(), postfix.GetCause(), dovecot.GetCause()))
+}

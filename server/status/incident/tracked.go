@@ -30,6 +30,8 @@ type tracked struct {
 	explained time.Time
 	// signatures has those of all causes that this leader has seen in it.
 	signatures map[string]bool
+	// mainHarm is the rank of the worst effect that its main cause has had.
+	mainHarm int
 	// silences has those of its nodes that may still turn out to be restarts of agents.
 	silences []*silence
 	// hadOtherCause stays true when a silence takes the place of that cause among the stored ones.
@@ -99,7 +101,7 @@ func (i *tracked) addFaults(faults []fault) (origins []*origin, nodes map[*origi
 		i.Keys = append(i.Keys, f.key)
 	}
 	for _, o := range origins {
-		addCause(i.Incident, onlyAbout(o.cause, nodes[o]))
+		i.noteCause(onlyAbout(o.cause, nodes[o]), o.effect())
 		i.signatures[o.signature] = true
 		if weight(o.cause) > 0 {
 			i.Nodes = append(i.Nodes, nodes[o]...)
@@ -107,6 +109,19 @@ func (i *tracked) addFaults(faults []fault) (origins []*origin, nodes map[*origi
 	}
 	i.Keys, i.Nodes = problems.Sorted(i.Keys), problems.Sorted(i.Nodes)
 	return origins, nodes
+}
+
+// noteCause records a cause. If that is the main one, it also records its effect.
+func (i *tracked) noteCause(cause, effect *v1.Reason) {
+	before := cmp.Or(i.GetCauses()...)
+	addCause(i.Incident, cause)
+	main := i.GetCauses()[0]
+	if weight(main) != weight(before) { // it has taken the place of a symptom
+		i.mainHarm = 0
+	}
+	if sameCause(main, cause) {
+		i.mainHarm = max(i.mainHarm, explain.Harm(effect))
+	}
 }
 
 // outlastsAfter is how long a symptom may go on without a known cause before it is a cause itself.
@@ -170,14 +185,14 @@ func (i *tracked) lostHostsHaveNoMember() bool {
 }
 
 // chooseMainCause puts the cause of the worst effect first. Of several, it takes the one with most nodes.
+// The incident may have that effect already, since a lost host's users are offline before it counts as down.
 func (i *tracked) chooseMainCause(origins []*origin, nodes map[*origin][]string) {
-	worst := explain.Harm(i.GetEffect())
 	for _, o := range origins {
-		first := i.GetCauses()[0]
-		order := cmp.Or(cmp.Compare(explain.Harm(o.effect()), worst), cmp.Compare(len(nodes[o]), len(explain.Nodes(first))))
-		if order > 0 && weight(o.cause) == weight(first) {
+		first, harm := i.GetCauses()[0], explain.Harm(o.effect())
+		order := cmp.Or(cmp.Compare(harm, i.mainHarm), cmp.Compare(len(nodes[o]), len(explain.Nodes(first))))
+		if order > 0 && harm >= explain.Harm(i.GetEffect()) && weight(o.cause) == weight(first) {
 			putFirst(i.Incident, onlyAbout(o.cause, nodes[o]))
-			worst = explain.Harm(o.effect())
+			i.mainHarm = harm
 		}
 	}
 }

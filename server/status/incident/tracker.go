@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -62,6 +63,7 @@ func (t *Tracker) learnIncident(e *v1.Event) {
 	i := t.recent[at]
 	if i.isInherited() {
 		i.Incident = proto.CloneOf(e.GetIncident())
+		i.mainHarm = explain.Harm(i.GetEffect())
 	}
 	i.event, i.Version, t.lastID = e, e.GetIncident().GetVersion(), max(t.lastID, id)
 }
