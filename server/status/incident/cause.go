@@ -10,6 +10,7 @@ import (
 
 	"roster/internal/diagnosis"
 	"roster/internal/explain"
+	"roster/internal/health/checkpart"
 	"roster/internal/slice"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
@@ -34,6 +35,8 @@ func signatureOf(cause *v1.Reason, nodes Nodes) string {
 		return reasons.NodeDown
 	case isSilence(cause):
 		return reasons.NodeSuspect
+	case isOfClients(cause):
+		return cause.GetCode() + " " + checkpart.Clients + " " + cause.GetArgs()["daemons"]
 	case isFailedCheck(cause):
 		author := nodes(cmp.Or(explain.Nodes(cause)...))
 		return cause.GetCode() + " " + strings.ToLower(explain.Fault(author, diagnosis.Quoted(cause)))
@@ -54,6 +57,27 @@ func sameArguments(a, b *v1.Reason, names ...string) bool {
 // answer only says how far its next start is.
 func isFailedCheck(cause *v1.Reason) bool {
 	return explain.Is(cause, reasons.DaemonFails) && cause.GetArgs()["check"] != ""
+}
+
+// isOfClients reports whether a cause says that the real clients of a daemon fail. Its message ends with what the
+// last ones got, which changes in the course of one fault.
+func isOfClients(cause *v1.Reason) bool {
+	return isFailedCheck(cause) && strings.HasPrefix(diagnosis.Quoted(cause).Cause, checkpart.Clients+": ")
+}
+
+// withSharedMessage returns a cause with only the beginning of its message that another cause has too.
+func withSharedMessage(cause, other *v1.Reason) *v1.Reason {
+	message := diagnosis.Quoted(cause)
+	own, others := strings.Split(message.Cause, ": "), strings.Split(diagnosis.Quoted(other).Cause, ": ")
+	shared := 0
+	for shared < min(len(own), len(others)) && own[shared] == others[shared] {
+		shared++
+	}
+	if shared == len(own) {
+		return cause
+	}
+	message.Cause = strings.Join(own[:shared], ": ")
+	return reasons.With(&v1.Reason{Code: cause.GetCode(), Args: cause.GetArgs()}, stored(message.Quote()))
 }
 
 // addCause records a cause, unless a known one explains it.
@@ -89,6 +113,9 @@ func joined(known, cause *v1.Reason) *v1.Reason {
 		}
 		return known
 	}
+	if isOfClients(known) && isOfClients(cause) && !sameMessage(known, cause) {
+		known = withSharedMessage(known, cause)
+	}
 	return withNames(known, cause, "nodes", "members", "addresses", "daemons")
 }
 
@@ -123,7 +150,7 @@ func sameCause(a, b *v1.Reason) bool {
 	if a.GetCode() != b.GetCode() || !sameArguments(a, b, particulars...) {
 		return false
 	}
-	if strings.EqualFold(diagnosis.SharedFault(diagnosis.Quoted(a), nil), diagnosis.SharedFault(diagnosis.Quoted(b), nil)) {
+	if sameMessage(a, b) || isOfClients(a) && isOfClients(b) && sameArguments(a, b, "daemons") {
 		return true
 	}
 	if isFailedCheck(a) && isFailedCheck(b) {
@@ -131,6 +158,11 @@ func sameCause(a, b *v1.Reason) bool {
 	}
 	known, nodes := explain.Nodes(a), explain.Nodes(b)
 	return len(nodes) == 0 || slices.Contains(known, nodes[0])
+}
+
+// sameMessage reports whether the messages of two causes differ only in their figures.
+func sameMessage(a, b *v1.Reason) bool {
+	return strings.EqualFold(diagnosis.SharedFault(diagnosis.Quoted(a), nil), diagnosis.SharedFault(diagnosis.Quoted(b), nil))
 }
 
 // addObstacles records the first obstacle of each code.

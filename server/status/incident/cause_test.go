@@ -184,3 +184,22 @@ func TestTheMainCauseIsThatOfTheWorstEffectAlsoIfItIsKnownLater(t *testing.T) {
 	n.pass(time.Minute)
 	n.expectCauses(t, causes(lost.GetCause(), postfix.GetCause(), dovecot.GetCause()))
 }
+
+func TestClientsThatFailInTwoWaysAreOneIncidentOfTheirDaemon(t *testing.T) {
+	failing := func(daemon, sign string) *v1.Finding {
+		f := failedCheck("a", "clients: its clients get nothing done"+sign)
+		f.Cause.Args["daemons"] = daemon
+		return f
+	}
+	sessions, logins := failing("dovecot", ": their sessions end with an error"), failing("dovecot", ": their logins fail after the password")
+	postfix := failing("postfix", ": they get 451")
+	for _, pause := range []time.Duration{0, 34 * time.Second} {
+		n := newNight()
+		for _, f := range []*v1.Finding{sessions, logins, sessions, postfix} {
+			n.pass(46*time.Second, f)
+			n.pass(pause)
+		}
+		n.pass(time.Minute)
+		n.expectCauses(t, causes(failing("dovecot", "").GetCause()), causes(postfix.GetCause()))
+	}
+}
