@@ -148,25 +148,27 @@ func shortEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 	if i.GetKind() == v1.IncidentKind_INCIDENT_KIND_PLANNED {
 		return "reconnects only"
 	}
-	effect := i.GetEffect()
-	words := cmp.Or(effectWords[effect.GetCode()], reasons.Text(effect))
-	if effect.GetCode() == reasons.UsersOffline {
-		words = effect.GetArgs()["percent"] + " % offline"
-		if effect.GetArgs()["maybe"] != "" {
-			words = "maybe " + words
-		}
-	}
-	if effect.GetArgs()["balancers"] != "" {
-		words = "moved to another balancer"
-	}
-	if isHarmless(effect) {
+	words := inFewWords(i.GetEffect())
+	if isHarmless(i.GetEffect()) {
 		return words
 	}
 	words += " for " + worstLasted(i, now)
-	if lesser := lesserLasted(i, now); lesser != "" {
-		words += ", some errors for " + lesser
+	if effect, lasted := lesserEffect(i, now); effect != nil {
+		words += ", " + inFewWords(effect) + " for " + lasted
 	}
 	return words
+}
+
+func inFewWords(effect *v1.Reason) string {
+	switch args := effect.GetArgs(); {
+	case args["balancers"] != "":
+		return "moved to another balancer"
+	case effect.GetCode() == reasons.UsersOffline && args["maybe"] != "":
+		return "maybe " + args["percent"] + " % offline"
+	case effect.GetCode() == reasons.UsersOffline:
+		return args["percent"] + " % offline"
+	}
+	return cmp.Or(effectWords[effect.GetCode()], reasons.Text(effect))
 }
 
 func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
@@ -185,8 +187,10 @@ func longEffect(i *v1.Incident, now *timestamppb.Timestamp) string {
 		until = word.Clock(end)
 	}
 	text := fmt.Sprintf("for %s between %s and %s: %s", worstLasted(i, now), word.Clock(periods[0].GetStartTime()), until, reasons.Text(i.GetEffect()))
-	if lesser := lesserLasted(i, now); lesser != "" {
-		text += "; some clients may have failed for another " + lesser
+	if effect, lasted := lesserEffect(i, now); explain.Is(effect, reasons.EffectMayFail) {
+		text += "; some clients may have failed for another " + lasted
+	} else if effect != nil {
+		text += "; for another " + lasted + ": " + reasons.Text(effect)
 	}
 	return text
 }
@@ -203,17 +207,23 @@ func otherEffects(i *v1.Incident) (texts []string) {
 	return texts
 }
 
-// lesserLasted returns for how long clients failed beside the worst effect, if that was longer than the worst
-// effect itself. Otherwise it is empty.
-func lesserLasted(i *v1.Incident, now *timestamppb.Timestamp) string {
-	isLesser := func(p *v1.IncidentPeriod) bool {
+// lesserEffect returns how clients failed beside the worst effect, and for how long, if that was longer than the worst
+// effect itself. Otherwise the effect is nil. If no single effect lasted that long, it says that some may have failed.
+func lesserEffect(i *v1.Incident, now *timestamppb.Timestamp) (effect *v1.Reason, lasted string) {
+	lesser := slice.Filter(i.GetPeriods(), func(p *v1.IncidentPeriod) bool {
 		return explain.FailsClients(p.GetEffect()) && !explain.SameHarm(p.GetEffect(), i.GetEffect())
+	})
+	worst, _ := sumOfLengths(worstPeriods(i), now)
+	for _, p := range lesser {
+		alike := slice.Filter(lesser, func(other *v1.IncidentPeriod) bool { return explain.SameHarm(other.GetEffect(), p.GetEffect()) })
+		if length, _ := sumOfLengths(alike, now); length > worst && !explain.Is(p.GetEffect(), reasons.EffectMayFail) {
+			return p.GetEffect(), roughly(length)
+		}
 	}
-	lesser, _ := sumOfLengths(slice.Filter(i.GetPeriods(), isLesser), now)
-	if worst, _ := sumOfLengths(worstPeriods(i), now); lesser <= worst {
-		return ""
+	if all, _ := sumOfLengths(lesser, now); all > worst {
+		return reasons.New(reasons.EffectMayFail), roughly(all)
 	}
-	return roughly(lesser)
+	return nil, ""
 }
 
 func worstPeriods(i *v1.Incident) []*v1.IncidentPeriod {

@@ -20,7 +20,7 @@ func TestAShortOutageDoesNotHideLongErrors(t *testing.T) {
 			{StartTime: at(5), EndTime: at(errorsEnd), Effect: reasons.New(reasons.EffectMayFail, "services", "imap")},
 			{StartTime: at(errorsEnd), EndTime: at(300), Effect: reasons.New(reasons.EffectServed, "services", "imap")},
 		}}
-		if got := lesserLasted(i, at(400)); got != want {
+		if _, got := lesserEffect(i, at(400)); got != want {
 			t.Errorf("errors until %d s are shown as %q, want %q", errorsEnd, got, want)
 		}
 	}
@@ -42,5 +42,19 @@ func TestAnIncidentNamesEachOtherEffectOnceAndDoubtsTheCountOfAFaultThatFlaps(t 
 	got := Incident(Look{}, &v1.GetIncidentResponse{Incident: &v1.Incident{Occurrences: 9, Periods: []*v1.IncidentPeriod{period, period}}})
 	if len(rowsWith(got, 0, "Also:")) != 1 || !strings.Contains(got, "at least 9 times") {
 		t.Error(got)
+	}
+}
+
+func TestUsersWhoAreOfflineForLongAreNotCalledErrors(t *testing.T) {
+	at := func(seconds int64) *timestamppb.Timestamp { return timestamppb.New(time.Unix(seconds, 0)) }
+	third, more := reasons.New(reasons.UsersOffline, "percent", "33"), reasons.New(reasons.UsersOffline, "percent", "67")
+	i := &v1.Incident{Effect: more, Periods: []*v1.IncidentPeriod{
+		{StartTime: at(0), EndTime: at(5), Effect: reasons.New(reasons.EffectMayFail)},
+		{StartTime: at(5), EndTime: at(15), Effect: third},
+		{StartTime: at(15), EndTime: at(33), Effect: more},
+		{StartTime: at(33), EndTime: at(100), Effect: third},
+	}}
+	if effect, lasted := lesserEffect(i, at(400)); reasons.Key(effect) != reasons.Key(third) || lasted != "1m17s" {
+		t.Errorf("the lesser effect is %v for %s", effect, lasted)
 	}
 }
