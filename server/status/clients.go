@@ -23,9 +23,12 @@ func (t *sources) hasNode(g health.Group) bool {
 	return t.f.served[g]
 }
 
-// hasSilentServer reports whether a silent node of a group keeps its clients, because its port answers.
-func (t *sources) hasSilentServer(g health.Group) bool {
-	return slices.ContainsFunc(t.f.nodes, func(n *v1.Node) bool { return g.MayBeOn(n) && t.f.traffic.Peers.StillServes(n, g.Service) })
+// silentNodeMayServe reports whether a silent node of a group keeps its clients, and probably works: its port answers,
+// and no sick peer suggests that their store has failed.
+func (t *sources) silentNodeMayServe(g health.Group) bool {
+	answers := func(n *v1.Node) bool { return g.MayBeOn(n) && t.f.traffic.Peers.StillServes(n, g.Service) }
+	isSick := func(n *v1.Node) bool { return g.MayBeOn(n) && node.Live(n) && health.Of(n, g.Service).Sick }
+	return slices.ContainsFunc(t.f.nodes, answers) && !slices.ContainsFunc(t.f.nodes, isSick)
 }
 
 // isTask reports whether a service has no port, and so no clients.

@@ -129,7 +129,7 @@ func (t *sources) effectOfNoNode(g health.Group) string {
 		return reasons.EffectMailWaits
 	case isTask:
 		return reasons.EffectTaskWaits
-	case t.hasSilentServer(g):
+	case t.silentNodeMayServe(g):
 		return reasons.EffectUnknown
 	case !t.hasServed(g):
 		return reasons.EffectNotStarted
