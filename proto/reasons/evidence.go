@@ -35,8 +35,8 @@ var evidenceTexts = map[string]string{
 
 	NodeUnproven: `{{list .nodes}} {{if several .nodes}}get{{else}}gets{{end}} {{if .test}}no{{else}}few{{end}} clients of {{list .services}}` +
 		` until {{if .test}}a verifier's test has passed{{else}}the first one has worked{{end}} there`,
-	NodeFailsTest: `{{list .services}} on {{list .nodes}} has not worked since ` +
-		`{{if .clients}}its clients failed{{else}}the last change of that node{{end}}` + withAnswer +
+	NodeFailsTest: `{{list .services}} on {{list .nodes}} {{if several .services}}have{{else}}has{{end}} not ` +
+		`{{if .clients}}worked since clients failed there{{else}}passed a test yet{{end}}` + withAnswer +
 		"; fix: read the mail server's log there, and repair it. " +
 		"{{if .clients}}Then run `roster node retry` for that node{{else}}The node gets clients by itself once the test passes{{end}}",
 	ProofPending: `the drain of {{.service}} on {{.node}} waits until {{.peer}} has {{if .test}}passed a verifier's test` +

@@ -1,11 +1,9 @@
 package status
 
 import (
-	"slices"
 	"time"
 
 	"roster/fsm"
-	"roster/internal/explain"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 	"roster/server/status/review"
@@ -62,27 +60,4 @@ func (t *sources) evidence() []*problem {
 		all = append(all, note(why).Is(canaryOrPause))
 	}
 	return append(all, some(t.f.outside.untried, note)...)
-}
-
-// explainFailedTest links the failure of a verifier to what else is known about it.
-func (t *sources) explainFailedTest(p *problem) {
-	p.Follows(balancerOf(p.Cause.GetArgs()["via"])...)
-	if onTrial := t.onTrialFor(p.Cause); len(onTrial) > 0 {
-		p.Effects = present(reasons.New(reasons.EffectNone))
-		p.Follows(failedTestOn(onTrial...)...)
-		return
-	}
-	p.Follows(failedTestOn(explain.Nodes(p.Cause)...)...)
-	if !slices.ContainsFunc(explain.Services(p.Cause), t.passesSomewhere) { // a drain would not help
-		p.Cause.Args["everywhere"] = reasons.Flag(true)
-	}
-}
-
-// passesSomewhere reports whether a service has a ready node on which no verifier's test fails.
-func (t *sources) passesSomewhere(service string) bool {
-	return slices.ContainsFunc(t.s.GetServices()[service].GetNodes(), func(id string) bool {
-		return !slices.ContainsFunc(t.f.outside.faults, func(r *v1.Reason) bool {
-			return explain.Is(r, reasons.VerifyFails) && slices.Contains(explain.Services(r), service) && slices.Contains(explain.Nodes(r), id)
-		})
-	})
 }

@@ -74,6 +74,7 @@ var (
 	balancerOf     = keys("balancer")
 	rendererOf     = keys("renderer")
 	failedTestOn   = keys("failed test")
+	failedTrialOn  = keys("failed test without clients")
 	unreachedOf    = keys("unreached member")
 	offlineAt      = keys("users offline at")
 	usersWaitFor   = keys("users wait for")

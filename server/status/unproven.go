@@ -28,7 +28,6 @@ func (t *sources) unprovenNodes() []*problem {
 				continue
 			}
 			if p := t.unproven(n, u); p != nil {
-				p.Alike = problems.Except(p.Cause, "services")
 				all = append(all, p)
 			}
 		}
@@ -50,22 +49,28 @@ func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
 	if u.GetFailure() != nil {
 		why := reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service, "clients", reasons.Flag(node.FailedClients(u)))
 		p := fault(reasons.With(why, u.GetFailure()))
-		if t.hasNoClients(n, service) || t.isFailedSpare(n, u) {
+		isIdle := t.hasNoClients(n, service) || t.isFailedSpare(n, u)
+		p.Alike = reasons.List([]string{id, why.GetArgs()["clients"], reasons.Flag(isIdle)}) // quoted failures differ for each service
+		if isIdle {
 			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))
+			return p.Is(failedTrialOn(id)...)
 		}
-		return p.Is(failedTestOn(id)...)
+		return p.Follows(failedTestOn(id)...) // that names all nodes with this failure
 	}
 	waits := t.f.traffic.AwaitsTest(n, service)
 	isRecent := t.f.now.Sub(evidence.StartOf(node.Assignment(n, service))) < namedFor
 	if !waits && !(isRecent && t.f.traffic.Peers.TriesFewClients(n, service)) {
 		return nil
 	}
-	return note(reasons.New(reasons.NodeUnproven, "nodes", id, "services", service, "test", reasons.Flag(waits)))
+	p := note(reasons.New(reasons.NodeUnproven, "nodes", id, "services", service, "test", reasons.Flag(waits)))
+	p.Alike = problems.Except(p.Cause, "services")
+	return p
 }
 
-// hasNoClients reports whether only a verifier uses a service on a node.
+// hasNoClients reports whether only a verifier has used a service on a node. That stays true if the node is drained
+// because the test has failed.
 func (t *sources) hasNoClients(n *v1.Node, service string) bool {
-	return t.f.traffic.AwaitsTest(n, service) && !t.ownsUsers(n)
+	return health.AwaitsTest(n, service) && !t.f.traffic.GetsClients(n, service) && !t.ownsUsers(n)
 }
 
 // ownsUsers reports whether a node has other groups than those of test accounts.
@@ -82,22 +87,35 @@ func (t *sources) ownsUsers(n *v1.Node) bool {
 }
 
 // onTrialFor returns the nodes without clients that explain a verifier's failure, or nil if users may fail too. With
-// `users`, each test ends at the owner of the account.
+// `users`, each test ends at the owner of the account, also one through a balancer.
 func (t *sources) onTrialFor(failure *v1.Reason) []string {
-	ids := explain.Nodes(failure)
-	v := slice.Find(t.in.State.Verifiers(), (*v1.Verifier).GetName, failure.GetArgs()["verifier"])
-	if owners := slice.Map(v.GetMailboxes(), (*v1.VerifyMailbox).GetOwnerNode); len(owners) > 0 && failure.GetArgs()["step"] != "connect" && t.onlyVerifierUses(owners) {
+	reachesOwner := !slices.Contains([]string{"connect", "greeting", "tls"}, failure.GetArgs()["step"])
+	owners := testedOwners(t.verifierOf(failure))
+	if len(owners) > 0 && reachesOwner && !slices.ContainsFunc(owners, t.mayHaveUsers) {
 		return owners
 	}
-	if len(ids) > 0 && t.onlyVerifierUses(ids) {
-		return ids
+	ids := explain.Nodes(failure)
+	for _, id := range ids {
+		for _, service := range explain.Services(failure) {
+			if !t.hasNoClients(t.in.State.Node(id), service) {
+				return nil
+			}
+		}
 	}
-	return nil
+	return ids
 }
 
-func (t *sources) onlyVerifierUses(ids []string) bool {
-	return !slices.ContainsFunc(ids, func(id string) bool {
-		n := t.in.State.Node(id)
-		return !slices.ContainsFunc(n.GetUnproven(), func(u *v1.Unproven) bool { return t.hasNoClients(n, u.GetService()) })
-	})
+// testedOwners returns the owners of a verifier's accounts in its last round. The accounts may have moved since.
+func testedOwners(v *v1.Verifier) []string {
+	owners := slice.Filter(slice.Map(v.GetPaths(), (*v1.VerifyPath).GetOwnerNode), func(id string) bool { return id != "" })
+	if len(owners) == 0 {
+		owners = slice.Map(v.GetMailboxes(), (*v1.VerifyMailbox).GetOwnerNode)
+	}
+	return problems.Sorted(owners)
+}
+
+// mayHaveUsers reports whether the owner of a test account may have other users too.
+func (t *sources) mayHaveUsers(id string) bool {
+	n := t.in.State.Node(id)
+	return !slices.ContainsFunc(n.GetUnproven(), func(u *v1.Unproven) bool { return t.hasNoClients(n, u.GetService()) })
 }
