@@ -26,7 +26,7 @@ var evidenceTexts = map[string]string{
 		"; fix: find the cause with `roster queue list` and the log of {{.daemon}}" +
 		"{{with .command}}; after the repair, run `{{.}}` there{{end}}",
 	BalancerCannotUse: `the balancer {{.name}} cannot use {{list .services}} on {{list .nodes}}, although the checks there pass` + withAnswer +
-		"; fix: connect from the balancer's host to the service, and look for what is in the way, such as a firewall or a ban",
+		"; fix: " + tryFromBalancer,
 	EvidenceHolds: `the {{if .canary}}rollout{{else}}maintenance{{end}} waits, because there is a new fault after the change of {{.node}}` +
 		withAnswer + "; fix: repair it{{if .retry}} and run `roster node retry {{.node}}`{{end}}{{if .canary}}, or go back with `roster rollout abort`{{end}}" +
 		"{{if not .verifier}}, or go on without the node: `roster node cordon {{.node}}`{{else}}" +

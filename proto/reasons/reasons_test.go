@@ -73,7 +73,7 @@ var samples = map[string]string{
 	"DNS name": "imap.cluster.example.org.", "DNS zone": "cluster.example.org", "DNS address": "192.0.2.53:53", "DNS names": "jmap.cluster.example.org.",
 	"RENDERER name": "lb-1", "RENDERER identity": "viewer/lb-1", "BALANCER name": "lb-1",
 	"backends": "imap,smtp-inbound", "list": "mynetworks", "BALANCER flags": "--port imap-mail-1=143", "left_out": "true", "ports": "20025",
-	"how": "closed", "working": "1", "balancer": "true", "unreached": "true", "test": "true", "everywhere": "true",
+	"how": "closed", "server": "imap/mail-3", "working": "1", "balancer": "true", "unreached": "true", "test": "true", "everywhere": "true",
 	"EVIDENCE_HOLDS retry": leftOut, "NODE_FAILS_TEST clients": "true",
 	"template": "true", "smtp": "true", "balancers": "10.0.0.9", "header_ports": "20025", "OLD_PORT_TRUSTS_BALANCER ports": "25", "old_config": "true",
 	"verifier": "office", "VERIFIER identity": "viewer/office", "via": leftOut, "step": "login", "VERIFY why": "unreachable",

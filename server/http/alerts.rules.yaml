@@ -34,7 +34,7 @@ groups:
         labels: {severity: page, state: floor_broken}
         annotations:
           summary: no balancer takes clients
-          description: Clients cannot reach the nodes. `roster status` names the balancers. Start one of them.
+          description: Clients cannot reach the nodes. `roster status` names the balancers, and what to repair.
       - alert: RosterFloorBroken
         expr: |
           max by (job, cluster) (roster_info * on(job, instance) group_left() roster_status{state="floor_broken"} and on(job, instance) roster_current == 1) == 1

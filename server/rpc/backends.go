@@ -33,7 +33,8 @@ func (b *backendServer) GetBackends(ctx context.Context, r *v1.GetBackendsReques
 	if err != nil {
 		return nil, err
 	}
-	return &v1.GetBackendsResponse{Traffic: b.backends().Answer(state), Index: state.Index(), Balancers: status.Balancers(state)}, nil
+	source := b.backends()
+	return &v1.GetBackendsResponse{Traffic: source.Answer(state), Index: state.Index(), Balancers: status.Balancers(state, source.Rule(state))}, nil
 }
 
 // WatchBackends implements BackendService. It looks after each pause, because weights also change

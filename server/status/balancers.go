@@ -1,11 +1,13 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
+	"roster/fsm/whatif"
 	"roster/internal/health"
 	"roster/internal/slice"
 	"roster/proto/enum"
@@ -24,13 +26,17 @@ const (
 )
 
 // Balancers returns the state of each balancer whose renderer names its ports.
-func Balancers(state *fsm.State) (all []*v1.Balancer) {
+func Balancers(state *fsm.State, rule *whatif.Traffic) []*v1.Balancer {
+	return balancerRows(state, findDeadEnds(state, rule))
+}
+
+func balancerRows(state *fsm.State, ends deadEnds) (all []*v1.Balancer) {
 	for _, r := range state.Renderers() {
 		if len(r.GetPorts()) == 0 {
 			continue
 		}
 		b := &v1.Balancer{Name: r.GetName(), Ports: slice.Map(r.GetPorts(), func(p *v1.BalancerPort) *v1.BalancerPort { return asTested(p, r) })}
-		if slices.ContainsFunc(b.GetPorts(), portFails) {
+		if len(ends.failedPorts(b)) > 0 {
 			b.State = v1.BalancerState_BALANCER_STATE_FAILS
 		} else if slices.ContainsFunc(b.GetPorts(), func(p *v1.BalancerPort) bool { return p.GetState() == portOpen }) {
 			b.State = v1.BalancerState_BALANCER_STATE_WORKS
@@ -59,11 +65,10 @@ func (t *sources) failedBalancers() []*problem {
 }
 
 func (t *sources) failedBalancer(b *v1.Balancer) *problem {
-	var ports []uint32
 	var cutOff, waiting, served, others []string
 	how := portUnknown
-	for _, p := range slice.Filter(b.GetPorts(), portFails) {
-		ports, how = append(ports, p.GetPort()), max(how, p.GetState())
+	for _, p := range t.f.deadEnds.failedPorts(b) {
+		how = max(how, p.GetState())
 		switch instead := t.balancersBeside(p); {
 		case len(instead) == 0:
 			cutOff = append(cutOff, p.GetService())
@@ -73,12 +78,7 @@ func (t *sources) failedBalancer(b *v1.Balancer) *problem {
 			served, others = append(served, p.GetService()), append(others, instead...)
 		}
 	}
-	works := func(b *v1.Balancer) bool { return b.GetState() == v1.BalancerState_BALANCER_STATE_WORKS }
-	args := []string{"name", b.GetName(), "how", enum.Word(how), "ports", listOfPorts(slices.Compact(slices.Sorted(slices.Values(ports))))}
-	if all := t.s.GetBalancers(); len(all) > 1 {
-		args = append(args, "working", reasons.Number(len(slice.Filter(all, works))), "total", reasons.Number(len(all)))
-	}
-	p := fault(reasons.New(reasons.BalancerFails, args...))
+	p := fault(t.whyBalancerFails(b, how))
 	p.Effects = nil
 	if len(cutOff) > 0 {
 		p.Effects = append(p.Effects, reasons.New(reasons.EffectUnserved, "services", sortedList(cutOff), "balancer", reasons.Flag(true), "unreached", reasons.Flag(how == portUnreached)))
@@ -90,17 +90,40 @@ func (t *sources) failedBalancer(b *v1.Balancer) *problem {
 		p.Severity = problems.FloorBroken
 	} else {
 		p.Effects = present(reasons.New(reasons.EffectServed, "services", sortedList(served), "balancers", sortedList(others)))
-		p.Planned = t.isOnHostInWork(b)
+		p.Planned = how > portOpen && t.isOnHostInWork(b)
 	}
 	return p.Is(balancerOf(b.GetName())...)
 }
 
+// whyBalancerFails names the ports that take no clients. If all do, it names the services without a usable node. how
+// is the worst state of these ports.
+func (t *sources) whyBalancerFails(b *v1.Balancer, how v1.PortState) *v1.Reason {
+	args := []string{"name", b.GetName()}
+	if all := t.s.GetBalancers(); len(all) > 1 {
+		works := func(b *v1.Balancer) bool { return b.GetState() == v1.BalancerState_BALANCER_STATE_WORKS }
+		args = append(args, "working", reasons.Number(len(slice.Filter(all, works))), "total", reasons.Number(len(all)))
+	}
+	if ports := slice.Map(slice.Filter(b.GetPorts(), portFails), (*v1.BalancerPort).GetPort); len(ports) > 0 {
+		slices.Sort(ports)
+		return reasons.New(reasons.BalancerFails, append(args, "how", enum.Word(how), "ports", listOfPorts(slices.Compact(ports)))...)
+	}
+	failed, ownError := t.f.deadEnds.failedPorts(b), ""
+	for _, p := range failed {
+		ownError = cmp.Or(ownError, t.f.deadEnds.at(b, p).fault)
+	}
+	args = append(args, "services", sortedList(slice.Map(failed, (*v1.BalancerPort).GetService)))
+	if ownError != "" {
+		return reasons.With(reasons.New(reasons.BalancerHasNoNode, args...), reasons.Quote(ownError))
+	}
+	return reasons.New(reasons.BalancerHasNoNode, append(args, "server", failed[0].GetBackend()+"/"+t.f.deadEnds.at(b, failed[0]).node)...)
+}
+
 // balancersBeside returns the balancers that may take the clients of a port that fails.
 func (t *sources) balancersBeside(failed *v1.BalancerPort) (names []string) {
-	mayServe := func(p *v1.BalancerPort) bool {
-		return p.GetBackend() == failed.GetBackend() && p.GetImplicitTls() == failed.GetImplicitTls() && !portFails(p)
-	}
 	for _, b := range t.s.GetBalancers() {
+		mayServe := func(p *v1.BalancerPort) bool {
+			return p.GetBackend() == failed.GetBackend() && p.GetImplicitTls() == failed.GetImplicitTls() && !t.f.deadEnds.failsClients(b, p)
+		}
 		if slices.ContainsFunc(b.GetPorts(), mayServe) {
 			names = append(names, b.GetName())
 		}
@@ -123,8 +146,10 @@ func (t *sources) disabledServers() []*problem {
 			service := d.GetService()
 			isLeft := func(n *v1.Node) bool { return health.Working(n, service) && !slices.Contains(d.GetNodes(), n.GetId()) }
 			leavesNone := !slices.ContainsFunc(t.f.nodes, isLeft)
-			p := faultIf(leavesNone, reasons.New(reasons.ServersDisabled, "name", r.GetName(), "services", service, "nodes", reasons.List(d.GetNodes()), "all", reasons.Flag(leavesNone)))
-			p.Alike = problems.Except(p.Cause, "services")
+			nodes, example := reasons.List(d.GetNodes()), service+"/"+cmp.Or(d.GetNodes()...)
+			p := faultIf(leavesNone, reasons.New(reasons.ServersDisabled,
+				"name", r.GetName(), "services", service, "nodes", nodes, "all", reasons.Flag(leavesNone), "server", example))
+			p.Alike = r.GetName() + " " + nodes + " " + reasons.Flag(leavesNone)
 			all = append(all, p.Follows(balancerOf(r.GetName())...))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"roster/fsm"
 	"roster/integration/rig/fixture"
 	"roster/internal/explain"
+	"roster/internal/slice"
 	"roster/proto/reasons"
 	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
@@ -73,6 +74,66 @@ func TestDisabledServersAreAFaultOnlyIfNoneIsLeft(t *testing.T) {
 		isNamed := slices.ContainsFunc(s.GetSentences(), func(r *v1.Reason) bool { return explain.Is(r, reasons.ServersDisabled) })
 		if s.GetState() != want || !isNamed {
 			t.Errorf("with %s disabled: %v, %v", nodes, s.GetState(), reasons.Texts(s.GetSentences()))
+		}
+	}
+}
+
+// tellOfNodes reports an open port of a balancer, and what it knows of n-1 and n-2, as in "refused,works".
+func tellOfNodes(log *fixture.Log, name, nodes string) {
+	faults := map[string]string{"refused": "Layer4 connection problem: Connection refused", "slow": "Layer7 timeout", "agent": "agent check: down"}
+	report := &storev1.ReportRenderer{Name: name, Ports: []*v1.BalancerPort{{Backend: "imap", Service: "imap", Port: 143, State: portOpen}}}
+	for i, word := range strings.Split(nodes, ",") {
+		entry := &v1.UnusableServers{Service: "imap", Error: faults[word], Nodes: []string{"n-" + reasons.Number(i+1)}}
+		if word == "disabled" {
+			report.Disabled = append(report.Disabled, entry)
+		} else if word != "works" {
+			report.Unusable = append(report.Unusable, entry)
+		}
+	}
+	log.Must(fsm.Command(report))
+}
+
+func TestABalancerThatCanUseNoNodeTakesNoClients(t *testing.T) {
+	const served, unserved = "BALANCER_HAS_NO_NODE EFFECT_SERVED", "BALANCER_HAS_NO_NODE EFFECT_UNSERVED"
+	const mayFail = "BALANCER_CANNOT_USE EFFECT_MAY_FAIL"
+	for name, c := range map[string]struct {
+		balancers string
+		then      func(*fixture.Log)
+		state     v1.StatusState
+		working   int
+		faults    []string
+	}{
+		"one is blocked":   {"works,works refused,refused", nil, degraded, 1, []string{served}},
+		"one is disabled":  {"works,works disabled,disabled", nil, degraded, 1, []string{served}},
+		"both are blocked": {"refused,refused refused,refused", nil, broken, 0, []string{unserved, unserved}},
+		"causes differ":    {"refused,disabled agent,agent", nil, broken, 0, []string{unserved, unserved}},
+		"one node is left": {"refused,works", nil, degraded, 1, []string{mayFail}},
+		"the other is closed": {"refused,refused", func(log *fixture.Log) { tellOfBalancer(log, "lb-1", "open,closed") },
+			broken, 0, []string{unserved, "BALANCER_FAILS EFFECT_UNSERVED"}},
+		"the node that is left gets no clients": {"refused,works", func(log *fixture.Log) { awaitTest(log, "n-2", nil) },
+			broken, 0, []string{unserved}},
+		"only its checks fail": {"slow,slow", nil, degraded, 1, []string{mayFail}},
+		"its checks and a verifier fail": {"slow,slow", func(log *fixture.Log) { tellOfRounds(log, "n-1 n-2 lb-0:greeting") },
+			broken, 0, []string{unserved}},
+		"the nodes are sick": {"refused,refused", func(log *fixture.Log) { failImap(log, "n-1", "n-2") },
+			broken, 1, []string{"DAEMON_FAILS EFFECT_UNSERVED"}},
+		"its report is old": {"refused,refused", func(log *fixture.Log) { tellOfBalancer(log, "lb-0", "tested-open") },
+			degraded, 1, []string{mayFail}},
+	} {
+		log := serving(t)
+		for i, nodes := range strings.Fields(c.balancers) {
+			tellOfNodes(log, "lb-"+reasons.Number(i), nodes)
+		}
+		if c.then != nil {
+			c.then(log)
+		}
+		s := of(log.Machine.State())
+		working := slice.Filter(s.GetBalancers(), func(b *v1.Balancer) bool { return b.GetState() == v1.BalancerState_BALANCER_STATE_WORKS })
+		if got := faultCodes(s); s.GetState() != c.state || len(working) != c.working || !slices.Equal(got, c.faults) {
+			t.Errorf("%s: %v, %d balancers work, and the faults are %q", name, s.GetState(), len(working), got)
+		}
+		for _, f := range s.GetFindings() {
+			t.Logf("%s: %s; next: %s", name, reasons.Text(f.GetCause()), reasons.Text(f.GetFix()))
 		}
 	}
 }

@@ -22,6 +22,8 @@ type facts struct {
 	outside outside
 	users   whatif.UserFindings
 	traffic *whatif.Traffic
+	// deadEnds is the result of findDeadEnds.
+	deadEnds deadEnds
 	// pools maps each pool to its services.
 	pools map[string][]string
 	// standIns are the stand-ins that the placement wants now, by node, then by service.

@@ -69,6 +69,7 @@ var kinds = map[string]kind{
 	reasons.RendererSilent:      {effect: reasons.EffectUnknown, ofRoutes: true},
 	reasons.RendererLockedOut:   {effect: reasons.EffectUnknown, ofRoutes: true},
 	reasons.BalancerFails:       {effect: reasons.EffectUnserved},
+	reasons.BalancerHasNoNode:   {effect: reasons.EffectUnserved},
 	reasons.ServersDisabled:     {effect: reasons.EffectMayFail},
 	reasons.NodeFailsTest:       {effect: reasons.EffectMayFail},
 	reasons.BalancerCannotUse:   {effect: reasons.EffectMayFail},

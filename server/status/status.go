@@ -66,7 +66,7 @@ func (c *Cache) Compute(in Input) *v1.Status {
 	}
 	markOutages(s, in)
 	found := c.factsOf(s, in, nodes)
-	s.Verifiers, s.Balancers = found.outside.verifiers, Balancers(in.State)
+	s.Verifiers, s.Balancers = found.outside.verifiers, balancerRows(in.State, found.deadEnds)
 	s.MailCertificateWarnings = certificateWarnings(nodes)
 	s.OfflineUserGroups = uint32(found.users.Offline)
 	if in.effective() != nil {
@@ -96,6 +96,7 @@ func (c *Cache) factsOf(s *v1.Status, in Input, nodes []*v1.Node) facts {
 		away:           map[string]bool{},
 		served:         map[health.Group]bool{},
 	}
+	f.deadEnds = findDeadEnds(in.State, f.traffic)
 	f.drainsAreHarmless = f.workInProgress && !belowFloorOfPlace(in, nodes)
 	for _, row := range slice.Filter(s.GetNodes(), (*v1.NodeStatus).GetPlannedOutage) {
 		f.away[row.GetId()] = true

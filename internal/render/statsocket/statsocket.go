@@ -141,16 +141,21 @@ func parseServer(header, row []string) Server {
 	return s
 }
 
+const (
+	lacksAddress = "MAINT (resolution)"
+	agentFault   = "agent check: "
+)
+
 // faultOf returns the value of Server.Fault. text returns a cell of the server's row.
 func faultOf(s Server, text func(column string) string) string {
 	status := text("status")
 	switch {
-	case status == "MAINT (resolution)":
+	case status == lacksAddress:
 		return status
 	case !strings.HasPrefix(status, "DOWN"):
 		return ""
 	case status == "DOWN (agent)" && !s.Failed:
-		return "agent check: " + describeCheck(text("agent_desc"), text("last_agt"))
+		return agentFault + describeCheck(text("agent_desc"), text("last_agt"))
 	}
 	return describeCheck(text("check_desc"), text("last_chk"))
 }
@@ -170,4 +175,9 @@ func describeCheck(kind, detail string) string {
 // "Health analyze" is about the connection of a client.
 func LacksConnection(fault string) bool {
 	return strings.HasPrefix(fault, "Layer4") || strings.HasPrefix(fault, "Socket error") || strings.HasPrefix(fault, "Health analyze")
+}
+
+// StopsClients reports whether a Server.Fault also keeps clients from the server in a backend without health checks.
+func StopsClients(fault string) bool {
+	return LacksConnection(fault) || strings.HasPrefix(fault, agentFault) || fault == lacksAddress
 }
