@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"strings"
 
 	v1 "roster/proto/roster/v1"
@@ -27,4 +28,10 @@ func balancers(out *strings.Builder, look Look, all []*v1.Balancer) {
 			look.text(out, line.label, ids(names))
 		}
 	}
+}
+
+// noBalancerWorks reports whether Roster knows balancers, and all of them fail.
+func noBalancerWorks(all []*v1.Balancer) bool {
+	mayWork := func(b *v1.Balancer) bool { return b.GetState() != v1.BalancerState_BALANCER_STATE_FAILS }
+	return len(all) > 0 && !slices.ContainsFunc(all, mayWork)
 }

@@ -35,7 +35,11 @@ func Findings(look Look, s *v1.Status, lines int) string {
 		}
 	}
 	if complete < len(all) {
-		more := fmt.Sprintf("• all %d findings in full: `roster status --all`", len(all))
+		noun := "notes"
+		if slices.ContainsFunc(all, isFault) {
+			noun = "findings"
+		}
+		more := fmt.Sprintf("• all %d %s in full: `roster status --all`", len(all), noun)
 		if nodes := onlyIn(all, shown); len(nodes) > 0 {
 			more += ", also about " + strings.Join(nodes, " ")
 		}

@@ -52,6 +52,25 @@ func TestTheNodesOfNotesThatAreLeftOutAreNamed(t *testing.T) {
 	}
 }
 
+func TestNotesAreNotCalledFindings(t *testing.T) {
+	s := &v1.Status{}
+	for _, id := range []string{"mail-3", "mail-4"} {
+		s.Findings = append(s.Findings, &v1.Finding{Cause: reasons.New(reasons.NodeCordoned, "nodes", id)})
+	}
+	if got := view.Findings(terminal, s, 24); !strings.Contains(got, "all 2 notes") {
+		t.Error(got)
+	}
+}
+
+func TestTheLastDeliveryIsQualifiedWhileNoBalancerWorks(t *testing.T) {
+	for state, want := range map[v1.BalancerState]bool{v1.BalancerState_BALANCER_STATE_WORKS: false, v1.BalancerState_BALANCER_STATE_FAILS: true} {
+		s := &v1.Status{Balancers: []*v1.Balancer{{Name: "lb", State: state}}, Verifiers: []*v1.VerifierStatus{{Name: "office"}}}
+		if got := view.Status(terminal, s, false); strings.Contains(got, "skip the balancers") != want {
+			t.Error(got)
+		}
+	}
+}
+
 func TestLongSentencesAreWrappedAlsoOnAWideTerminal(t *testing.T) {
 	long := reasons.Quote(strings.Repeat("a long cause ", 12))
 	members := &v1.Loss{Kind: v1.LossKind_LOSS_KIND_MEMBERS, Lost: []string{"m1"}, Quorum: true}

@@ -12,13 +12,17 @@ import (
 
 // lastDeliveries writes, for each verifier, when mail last went through.
 func lastDeliveries(out *strings.Builder, look Look, s *v1.Status) {
+	label := "Mail last went through: "
+	if noBalancerWorks(s.GetBalancers()) { // a verifier also dials the nodes, which clients do not
+		label = "Mail last went through (tests that skip the balancers count): "
+	}
 	for _, v := range s.GetVerifiers() {
 		when := "never"
 		if at := v.GetDeliveryTime(); at != nil {
 			ago := max(0, s.GetTime().AsTime().Sub(at.AsTime())).Round(time.Second)
 			when = fmt.Sprintf("%s ago, in %.1f s", ago, v.GetDeliveryDuration().AsDuration().Seconds())
 		}
-		look.text(out, look.Paint.Dim("Mail last went through: "), fmt.Sprintf("%s (verifier %s)", when, v.GetName()))
+		look.text(out, look.Paint.Dim(label), fmt.Sprintf("%s (verifier %s)", when, v.GetName()))
 	}
 }
 
