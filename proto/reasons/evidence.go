@@ -21,7 +21,7 @@ var evidenceTexts = map[string]string{
 		`{{if eq .why "not_picked_up"}}: mail of local programs waits in maildrop, and nothing picks it up` +
 		`{{else if eq .why "untried"}}: the daemon tries no delivery` +
 		`{{else if eq .why "peer_delivers"}} for {{.domain}}, although {{.peer}} delivers there` +
-		`{{else if eq .why "all_fail"}} on the whole way that leads to {{.domain}}` +
+		`{{else if eq .why "all_fail"}} for {{.domain}}, or for any other domain with the same route` +
 		`{{else if .domain}} for {{.domain}}{{end}}{{with .details}}: {{join . "; "}}{{end}}` +
 		"; fix: find the cause with `roster queue list` and the log of {{.daemon}}" +
 		"{{with .command}}; after the repair, run `{{.}}` there{{end}}",
