@@ -107,7 +107,7 @@ func joined(known, cause *v1.Reason) *v1.Reason {
 			return cause
 		}
 		return known
-	case reasons.BalancerFails: // it counts the balancers that worked at the worst time
+	case reasons.BalancerFails, reasons.BalancerHasNoNode: // it counts the balancers that worked at the worst time
 		if workingBalancers(cause) < workingBalancers(known) {
 			return cause
 		}
