@@ -58,6 +58,11 @@ func (p Proofs) against(leaving *v1.Node, service string, earlier []*v1.Move) *v
 	if i := slices.IndexFunc(peers, func(n *v1.Node) bool { return p.isOnItsWay(n, service) }); i >= 0 {
 		return holds(reasons.ProofPending, peers[i])
 	}
+	failedClients := func(n *v1.Node) bool { return node.FailedClients(health.UnprovenOf(n, service)) }
+	standInReturns := node.Assignment(leaving, service).GetStandIn() && !node.HasDrain(leaving)
+	if i := slices.IndexFunc(peers, failedClients); i >= 0 && standInReturns {
+		return holds(reasons.ProofPending, peers[i])
+	}
 	failed := slice.Filter(peers, func(n *v1.Node) bool { return health.FailsTest(n, service) })
 	if len(failed) == 0 || leaving.GetSettings().GetDrain().GetAllowStop() {
 		return nil
@@ -79,9 +84,8 @@ func (p Proofs) isOnItsWay(n *v1.Node, service string) bool {
 	case u.GetAwaitsTest():
 		return u.GetFailure() == nil
 	}
-	report := node.Report(n, service)
-	started := node.Assignment(n, service).GetChangeTime().AsTime().Add(report.GetStartDuration().AsDuration())
-	return p.Now.Sub(started) < p.Patience || p.Now.Sub(health.AwaitsClientsSince(report)) < p.Patience
+	ready := node.Assignment(n, service).GetChangeTime().AsTime().Add(node.Report(n, service).GetStartDuration().AsDuration())
+	return p.Now.Sub(ready) < p.Patience
 }
 
 // isAtFloorWithoutFailed reports whether one more drain would break the floor of a service, if those nodes do not

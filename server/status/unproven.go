@@ -49,7 +49,8 @@ func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
 	if u.GetFailure() != nil {
 		why := reasons.New(reasons.NodeFailsTest, "nodes", id, "services", service, "clients", reasons.Flag(node.FailedClients(u)))
 		p := fault(reasons.With(why, u.GetFailure()))
-		isIdle := t.hasNoClients(n, service) || t.isFailedSpare(n, u)
+		isLeftOut := node.FailedClients(u) && !t.f.traffic.GetsClients(n, service) && !t.ownsUsers(n)
+		isIdle := t.hasNoClients(n, service) || t.isFailedSpare(n, u) || isLeftOut
 		p.Alike = reasons.List([]string{id, why.GetArgs()["clients"], reasons.Flag(isIdle)}) // quoted failures differ for each service
 		if isIdle {
 			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))

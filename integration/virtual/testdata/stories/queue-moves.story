@@ -1,5 +1,5 @@
 # A queue moves at the first try. Another move is cancelled halfway.
-cluster smtp-inbound seed=1
+cluster smtp-inbound seed=2
 host mail-1 region=a zone=a1
 host mail-2 region=a zone=a2
 host mail-3 region=a zone=a3
