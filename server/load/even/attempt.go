@@ -67,6 +67,8 @@ type attempt struct {
 	// first is the spread at the beginning.
 	first  spread
 	credit float64
+	// repeated is true once it has had a second trial.
+	repeated bool
 	// best is the most even spread so far. It was seen at helped, when endedThen sessions had ended.
 	best      spread
 	helped    time.Time
@@ -135,6 +137,7 @@ func (a *attempt) step(g Group, s spread, now time.Time) (over bool, failure *v1
 		return true, nil
 	}
 	a.noteSuccess(s, now)
+	a.repeatHiddenTrial(s, now)
 	if a.credit >= 1 {
 		a.steer(s, now)
 	} else {
@@ -182,6 +185,16 @@ func (a *attempt) noteSuccess(s spread, now time.Time) {
 	a.best, a.helped, a.endedThen = s, now, a.total.ended
 }
 
+// repeatHiddenTrial allows one more trial if clients have moved, and the figures of the emptier nodes do not show it.
+// Short sessions may have ended there meanwhile. Or such a figure is wrong, so there is no third trial.
+func (a *attempt) repeatHiddenTrial(s spread, now time.Time) {
+	if a.credit >= 1 || a.repeated || a.leftFullNodes(a.best, s) < 1 {
+		return
+	}
+	a.credit, a.repeated = trial(s), true
+	a.best, a.helped, a.endedThen = s, now, a.total.ended
+}
+
 // moved returns how many clients have moved to emptier nodes between two spreads. A load that rises on all
 // nodes moves none, and neither do clients that stay away.
 func (a *attempt) moved(before, after spread) float64 {
@@ -195,6 +208,26 @@ func (a *attempt) moved(before, after spread) float64 {
 		}
 	}
 	return min(arrived, after.betterThan(before))
+}
+
+// leftFullNodes is like moved, without the figures of the emptier nodes. It counts the sessions that the full nodes
+// have lost, as far as more new ones have stayed on the emptier nodes than on them.
+func (a *attempt) leftFullNodes(before, after spread) float64 {
+	var lost, lead float64
+	for _, was := range before.nodes {
+		at := slices.IndexFunc(after.nodes, func(n load) bool { return n.ID == was.ID })
+		if at < 0 {
+			return 0
+		}
+		is := after.nodes[at]
+		stayed := float64(a.countsOf(is.Node).stayed) - float64(a.countsOf(was.Node).stayed)
+		if was.hasRoom() {
+			lead += stayed
+		} else {
+			lost, lead = lost+was.Sessions-is.Sessions, lead-stayed
+		}
+	}
+	return min(lost, lead)
 }
 
 // gained returns how many more clients a node has. Those whose logins fail try again and again, and
