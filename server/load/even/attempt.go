@@ -222,7 +222,7 @@ func (a *attempt) leftFullNodes(before, after spread) float64 {
 		is := after.nodes[at]
 		stayed := float64(a.countsOf(is.Node).stayed) - float64(a.countsOf(was.Node).stayed)
 		if was.hasRoom() {
-			lead += stayed
+			lead += min(stayed, is.Sessions) // a figure below that is wrong
 		} else {
 			lost, lead = lost+was.Sessions-is.Sessions, lead-stayed
 		}

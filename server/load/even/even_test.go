@@ -244,7 +244,7 @@ func TestARisingLoadIsNoSuccess(t *testing.T) {
 }
 
 func TestOneWrongFigureEndsFewSessions(t *testing.T) {
-	for claims, most := range map[float64]int{0: 36, 150: 36, 500: 0, 100_000: 0} { // two trials
+	for claims, most := range map[float64]int{0: 18, 150: 36, 500: 0, 100_000: 0} { // 150 is plausible, and gets two trials
 		w := newWorld(leastSessions, 300, 300, 300)
 		w.hosts[2].claims = &claims
 		w.run(time.Hour).wantEnded(t, 0, most)
