@@ -137,7 +137,9 @@ func (a *attempt) step(g Group, s spread, now time.Time) (over bool, failure *v1
 		return true, nil
 	}
 	a.noteSuccess(s, now)
-	a.repeatHiddenTrial(s, now)
+	if now.Sub(a.helped) > patience+g.Idle {
+		a.repeatHiddenTrial(s, now)
+	}
 	if a.credit >= 1 {
 		a.steer(s, now)
 	} else {
