@@ -65,7 +65,11 @@ func deadEndOf(state *fsm.State, r *v1.Renderer, b *v1.Backend) (end *deadEnd) {
 		}
 		// If all nodes fail only HAProxy's check, it still sends them clients. A verifier shows whether those work.
 		unusable := entryOf(r.GetUnusable(), service, id)
-		if unusable == nil || !statsocket.StopsClients(unusable.GetError()) && !failsOnlyAt(state, r.GetName(), service) {
+		if unusable == nil {
+			return nil
+		}
+		failsClients := statsocket.StopsClients(unusable.GetError()) || failsOnlyAt(state, r.GetName(), service)
+		if !failsClients {
 			return nil
 		}
 		end.fault = cmp.Or(end.fault, unusable.GetError())

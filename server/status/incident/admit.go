@@ -122,7 +122,8 @@ func (t *Tracker) repeatsMainCause(i *tracked, present []fault) bool {
 	signature := signatureOf(main, t.nodes)
 	repeats, failsAgain := false, map[string]bool{}
 	for o := range origins {
-		isSameFault := o.signature == signature || o.signature == reasons.NodeSuspect && signature == reasons.NodeDown
+		isSignOfSameLoss := o.signature == reasons.NodeSuspect && signature == reasons.NodeDown
+		isSameFault := o.signature == signature || isSignOfSameLoss
 		if isSameFault && sameArguments(main, o.cause, particulars...) && sameArguments(main, o.cause, "step", "working") {
 			repeats = true
 			for _, name := range nodesAndMembers(o.cause) {

@@ -141,14 +141,14 @@ func TestThreeFaultsOfTheSameNodesKeepTheirCauses(t *testing.T) {
 }
 
 func TestACauseExplainsOnlyASymptomThatHasJustBegun(t *testing.T) {
-	symptom, doubt, cause := failedTest("a", "read"), finding(reasons.ObservationUnknown, "a", reasons.EffectUnknown), failedCheck("a", "no plugin")
+	symptom, unknown, cause := failedTest("a", "read"), finding(reasons.ObservationUnknown, "a", reasons.EffectUnknown), failedCheck("a", "no plugin")
 	for name, c := range map[string]struct {
 		// before has what status says in each 5 s before the cause.
 		before      [][]*v1.Finding
 		isExplained bool
 	}{
 		"a short symptom":         {[][]*v1.Finding{{symptom}, {symptom}}, true},
-		"a long doubt":            {slices.Repeat([][]*v1.Finding{{doubt}}, 18), true},
+		"long unknown health":     {slices.Repeat([][]*v1.Finding{{unknown}}, 18), true},
 		"a long symptom":          {slices.Repeat([][]*v1.Finding{{symptom}}, 18), false},
 		"a symptom that ended":    {[][]*v1.Finding{{symptom}, nil}, false},
 		"a symptom that returned": {[][]*v1.Finding{{symptom}, nil, {symptom}}, false},
