@@ -34,8 +34,8 @@ const (
 	trialMoves = 5
 	trialPart  = 0.02
 	// leastSuccess says when ending sessions helps: this part of the clients must move that would do so
-	// without weights.
-	leastSuccess = 0.5
+	// without weights. A trial is small, and short sessions hide some moves. So a half would often be missed by chance.
+	leastSuccess = 1.0 / 3
 	// patience is how long an attempt goes on without success, in addition to drain_idle.
 	patience = 2 * time.Minute
 
