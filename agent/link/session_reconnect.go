@@ -33,7 +33,7 @@ var errNoCandidate = errors.New("no usable member address; without TLS, the agen
 func (l *Link) keepSession(ctx context.Context) {
 	var next *session
 	failureLog := sessionErrors{logger: l.log}
-	lost, failures := "", 0
+	lost, failures, heartbeat := "", 0, defaultHeartbeat
 	for ctx.Err() == nil {
 		s := next
 		next = nil
@@ -43,11 +43,11 @@ func (l *Link) keepSession(ctx context.Context) {
 				failures++
 				failureLog.log(err)
 				l.tellState(failedState(err))
-				pause.For(ctx, pause.Jitter(retryPause(err, failures)))
+				pause.For(ctx, pause.Jitter(retryPause(err, failures, heartbeat)))
 				continue
 			}
 		}
-		failureLog.last = ""
+		failureLog.last, heartbeat = "", s.heartbeat
 		l.log.Info("session", "member", s.address)
 		began := time.Now()
 		var err error
@@ -60,7 +60,7 @@ func (l *Link) keepSession(ctx context.Context) {
 			}
 			// Many agents may have lost the same member. The random pause
 			// spreads their new connections.
-			pause.For(ctx, pause.Jitter(retryPause(err, failures)))
+			pause.For(ctx, pause.Jitter(retryPause(err, failures, heartbeat)))
 		}
 	}
 	if next != nil {
@@ -68,9 +68,10 @@ func (l *Link) keepSession(ctx context.Context) {
 	}
 }
 
-// retryPause returns the maximum pause after the given number of consecutive failures.
-func retryPause(err error, failures int) time.Duration {
-	longest := longestRetry
+// retryPause returns the maximum pause after the given number of consecutive failures. A new
+// leader suspects a node after two heartbeats, so the agent calls again within one.
+func retryPause(err error, failures int, heartbeat time.Duration) time.Duration {
+	longest := min(longestRetry, heartbeat)
 	if refused(err) {
 		longest = refusedRetry
 	}

@@ -113,6 +113,14 @@ func TestWithoutTLSOnlyMembersOnThisHostAreCandidates(t *testing.T) {
 	})
 }
 
+func TestAnAgentCallsAgainWithinOneHeartbeat(t *testing.T) {
+	for _, heartbeat := range []time.Duration{100 * time.Millisecond, 500 * time.Millisecond, defaultHeartbeat} {
+		if got := retryPause(errNoCandidate, 20, heartbeat); got != heartbeat {
+			t.Errorf("with a heartbeat of %s, the longest pause is %s", heartbeat, got)
+		}
+	}
+}
+
 func TestTheErrorOfAMemberKeepsItsCode(t *testing.T) {
 	err := &memberError{"member a", status.Error(codes.AlreadyExists, "in use")}
 	if status.Code(err) != codes.AlreadyExists || !refused(errors.Join(err)) {
