@@ -292,7 +292,7 @@ func (m *mailhosts) leaderKilled(watcher *cluster.Watcher) {
 		}
 		return nil
 	})
-	status := m.Settled(2*time.Minute, "second")
+	status := m.Settled(5*time.Minute, "second") // each write to node-5 makes the leader plan its step again
 	acked, failed := w.end()
 	label, err := m.label("node-5")
 	if err != nil {

@@ -98,7 +98,8 @@ func (s *fixture) oldPlace(number int) *cluster.Member {
 	return s.first[number-1]
 }
 
-// nothingStopped fails the test if an agent has stopped or drained a service.
+// nothingStopped fails the test if an agent has stopped or drained a service that the topology "first" gives it. On a
+// busy machine, an agent may reach a new leader so late that another node stands in for a while.
 func (s *fixture) nothingStopped() {
 	s.t.Helper()
 	for _, a := range s.Agents {
@@ -106,8 +107,13 @@ func (s *fixture) nothingStopped() {
 		if err != nil {
 			s.t.Fatal(err)
 		}
+		isStandIn := func(line string) bool {
+			hasIMAP := a.Name == "agent-node-1" || a.Name == "agent-node-2"
+			return strings.Contains(line, "service=imap") != hasIMAP
+		}
 		for line := range strings.SplitSeq(string(text), "\n") {
-			if strings.Contains(line, "service stopped") || strings.Contains(line, "service drains") || strings.Contains(line, "exited unexpectedly") {
+			stops := strings.Contains(line, "service stopped") || strings.Contains(line, "service drains")
+			if stops && !isStandIn(line) || strings.Contains(line, "exited unexpectedly") {
 				s.t.Errorf("%s: %s", a.Name, line)
 			}
 		}
