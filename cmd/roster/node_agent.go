@@ -21,14 +21,14 @@ func newNodeActivate(sh *shell) *cobra.Command {
 		Long: `Let Roster start and stop the services of a node whose agent has only observed so far. The
 agent takes control of the services that already run, without a restart.
 
-The command fails if the node runs a service that the topology does not place there. To keep
-that service, add the node to a pool that has it. Or add --allow-stop: Roster then drains and
-stops the service on this node, and its clients must connect to another node.
+The node keeps the services of its pool, and Roster drains and stops its other ones. The command
+fails if no pool takes the node, or if no other node would serve the clients of such a service.
+--allow-stop accepts that.
 
 If you name several nodes, the command activates them in order, and stops at the first failure.
 With -o json or -o yaml, it prints only the result for the last node.`,
 	}
-	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "let Roster stop the services that the topology does not place on this node; their sessions end")
+	cmd.Flags().BoolVar(&allowStop, "allow-stop", false, "let Roster stop services although no pool takes the node, or no other node serves their clients")
 	cmd = write.command(sh, cmd, func(ctx context.Context, link *connect.Link, nodes []string) (err error) {
 		if len(nodes) > 1 && len(givenFlags(cmd, "request-id", "expected-generation")) > 0 {
 			return exit.Usagef("--request-id and --expected-generation are for one node\n  fix: leave them out, or name one node")
@@ -48,7 +48,7 @@ With -o json or -o yaml, it prints only the result for the last node.`,
 				return one.outcome(err)
 			}
 		}
-		return sh.printResult(response, "Roster now manages %s, and starts and stops services there. Those that run continue without a restart.", strings.Join(nodes, ", "))
+		return sh.printResult(response, "Roster now manages %s, and starts and stops services there. Those that stay continue without a restart.", strings.Join(nodes, ", "))
 	})
 	cmd.Args, cmd.ValidArgsFunction = arguments(1, 1000), sh.completeNodes
 	return cmd

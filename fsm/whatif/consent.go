@@ -127,23 +127,6 @@ func (c *Cluster) Stopped(effective *v1.Topology, target *placement.Target) (sto
 	return max(serving-afterwards, 0), serving
 }
 
-// StoppedBy lists the services that Roster would stop on a node if its agent
-// acted instead of only observing. Background work does not count, since it only moves.
-func (c *Cluster) StoppedBy(activated string) (services []string) {
-	at := slices.IndexFunc(c.Nodes, func(n *v1.Node) bool { return n.GetId() == activated })
-	if at < 0 || c.Topology == nil {
-		return nil
-	}
-	then := c.editNodes(map[string]bool{activated: true}, func(n *v1.Node) { n.Mode = v1.AgentMode_AGENT_MODE_ACT })
-	target, err := then.place(c.Topology)
-	if err != nil {
-		return nil // nothing can be placed, so nothing is moved
-	}
-	stopped := stops(c.Nodes[at], target.Wanted(c.Topology)[activated], target.StandInServices()[activated])
-	onlyMoves := func(service string) bool { return background.Is(node.Claim(c.Nodes[at], service)) }
-	return slices.DeleteFunc(slice.Map(stopped, (*v1.Assignment).GetService), onlyMoves)
-}
-
 // stops lists the assignments that serve on a node although the target wants
 // neither a slot nor a stand-in for them there.
 func stops(n *v1.Node, slots, standIns map[string]string) []*v1.Assignment {

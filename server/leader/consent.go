@@ -126,12 +126,18 @@ func checkActivation(state *fsm.State, c *storev1.ActivateNode, now time.Time) *
 		return refuse(rpcerror.NeedsAllowStop, "%s has not finished its first check of %s, so Roster would stop what runs there; "+
 			"fix: try again when `roster node get %[1]s` shows the result, or use --allow-stop", c.GetId(), strings.Join(early, ", "))
 	}
-	stopped := planner.Cluster(state, state.Effective(), now).StoppedBy(c.GetId())
-	if len(stopped) == 0 {
-		return nil
+	stops := planner.Cluster(state, state.Effective(), now).Activate(c.GetId())
+	switch {
+	case len(stops.Ends) > 0:
+		return refuse(rpcerror.NeedsAllowStop, "Roster would stop %s on %s, and no other node would serve its clients; "+
+			"fix: in the file that `roster topology get` prints, give the node a pool with that, or use --allow-stop",
+			strings.Join(stops.Ends, ", "), c.GetId())
+	case len(stops.Unplaced) > 0:
+		return refuse(rpcerror.NeedsAllowStop, "no pool of topology %s has room for %s, so Roster would drain and stop %s there; "+
+			"fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop to make it a spare",
+			state.Effective().GetName(), c.GetId(), strings.Join(stops.Unplaced, ", "))
 	}
-	return refuse(rpcerror.NeedsAllowStop, "%s serves %s without a slot in topology %s, so Roster would drain and stop these services; fix: add the node to a pool in the file that `roster topology get` prints, or use --allow-stop",
-		c.GetId(), strings.Join(stopped, ", "), state.Effective().GetName())
+	return nil
 }
 
 func checkDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Refusal {

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -230,6 +231,39 @@ func TestAConflictIsNamedWithTheLinesOfTheFile(t *testing.T) {
 	plan.Conflicts = nil
 	if got := shortageSentence("mail.yaml", plan); got != "pool imap gets 1 of 3" {
 		t.Errorf("%s", got)
+	}
+}
+
+func TestAnActivationStopsOnlyWhatTheTopologyImplies(t *testing.T) {
+	const divided = "pools: [{name: read, services: [imap], count: 1, nodes: [n-1]}, {name: web, services: [jmap], count: %d}]"
+	for name, c := range map[string]struct {
+		pools, store string
+		want         rpcerror.Reason
+	}{
+		"its pool has only one of its services": {fmt.Sprintf(divided, 1), "nfs", ""},
+		"no pool has room":                      {"pools: [{name: all, services: [imap, jmap], count: 1, nodes: [n-1]}]", "nfs", rpcerror.NeedsAllowStop},
+		"no pool has imap":                      {"pools: [{name: all, services: [jmap], all: true}]", "nfs", rpcerror.NeedsAllowStop},
+		"it has local mailboxes":                {fmt.Sprintf(divided, 1), "local", rpcerror.NeedsAllowStop},
+		"it has another store":                  {fmt.Sprintf(divided, 1), "other", rpcerror.NeedsAllowStop},
+	} {
+		log := fixture.New(t)
+		register := func(id, store string, mode v1.AgentMode) {
+			claims := fixture.Claims("imap", "jmap")
+			claims.Mode = mode
+			for _, service := range claims.GetServices() {
+				service.Storage = store
+			}
+			log.RegisterAs(id, fixture.Instance(id), claims)
+		}
+		register("n-1", strings.Replace(c.store, "other", "nfs", 1), v1.AgentMode_AGENT_MODE_ACT)
+		log.Apply("name: mail\n" + c.pools + "\n")
+		register("n-2", c.store, v1.AgentMode_AGENT_MODE_OBSERVE)
+		const serving = v1.ServiceState_SERVICE_STATE_SERVING
+		reports := []*v1.ServiceReport{{Service: "imap", State: serving}, {Service: "jmap", State: serving}}
+		log.Must(fsm.Command(&storev1.ReportNode{Id: "n-2", Instance: fixture.Instance("n-2"), Reports: reports}))
+		if got, sentence := check(t, log, fsm.Command(&storev1.ActivateNode{Id: "n-2"})); got != c.want {
+			t.Errorf("%s: got %q, want %q: %s", name, got, c.want, sentence)
+		}
 	}
 }
 
