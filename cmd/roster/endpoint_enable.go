@@ -10,6 +10,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
+	"roster/cmd/internal/keepalived"
 	"roster/internal/render"
 )
 
@@ -20,7 +21,8 @@ var balancerFlags = map[string][]string{
 }
 
 func newEndpointEnable(sh *shell) *cobra.Command {
-	return &cobra.Command{
+	var shared string
+	cmd := &cobra.Command{
 		Use:   "enable haproxy|nginx TOKEN [-- FLAGS]",
 		Short: "Keep the config of this host's balancer current, now and after each boot",
 		Long: `Let Roster keep the config of a balancer current. Run this command on the balancer's host.
@@ -33,6 +35,7 @@ The command does these steps:
 1. It gets a certificate with which this host can read the cluster's state.
 2. It writes the balancer's config. It keeps your old config file as NAME.before-roster.
 3. It starts the systemd unit roster-render, which updates the config from now on.
+4. With --shared-address, it sets up keepalived. Run the same command on each balancer.
 
 FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.`,
 		Example: "  roster endpoint enable haproxy - -- --https-cert /etc/haproxy/site.pem",
@@ -55,12 +58,36 @@ FLAGS are flags of "roster endpoint render". The command saves them in ` + rende
 			if err := r.validate(); err != nil {
 				return err
 			}
+			sharing, err := planSharedAddress(cmd.Context(), sh, args[0], shared, r.options.Bind)
+			if err != nil {
+				return err
+			}
 			if err := renderUnit.join(cmd.Context(), sh, token, r.reporter.Name); err != nil {
 				return err
 			}
-			return startRenderer(cmd.Context(), sh, flags)
+			return startBalancer(cmd.Context(), sh, flags, sharing)
 		},
 	}
+	cmd.Flags().StringVar(&shared, "shared-address", "", "free IP `address` that clients dial; keepalived gives it to one working balancer")
+	return cmd
+}
+
+// startBalancer starts the renderer, and keepalived if sharing has a config for it. A balancer without
+// Roster's config must not get the shared address.
+func startBalancer(ctx context.Context, sh *shell, flags []string, sharing string) error {
+	if err := startRenderer(ctx, sh, flags); err != nil && sharing != "" {
+		return fmt.Errorf("%w. Then run this command again, to set up keepalived", err)
+	} else if err != nil {
+		return err
+	}
+	written := renderUnit.files()
+	if sharing != "" {
+		if err := shareAddress(ctx, sh, sharing); err != nil {
+			return err
+		}
+		written.Files = append(written.Files, keepalived.File)
+	}
+	return sh.printData(written)
 }
 
 // enableFlags returns the flags of the unit, and the renderer that they describe.
@@ -100,5 +127,5 @@ func startRenderer(ctx context.Context, sh *shell, flags []string) error {
 		return fmt.Errorf("the balancer does not run Roster's config yet\n  fix: correct the error above. The unit roster-render tries again by itself, with the flags in %s", renderUnit.envFile())
 	}
 	sh.printLine("The unit roster-render keeps the config current, now and after each boot.")
-	return sh.printData(renderUnit.files())
+	return nil
 }

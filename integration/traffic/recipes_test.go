@@ -69,6 +69,15 @@ func (lb balancerHost) enable(commands, name string) string {
 	return lb.Run("sh", "-ec", manual.WithTokens(commands, map[string]string{"viewer": token})+" --name "+name+" "+haproxy.NoHeader+" "+plainToNodes)
 }
 
+// refusesToShare tries some shared addresses. Each attempt must fail before it changes the host.
+func (lb balancerHost) refusesToShare(addresses ...string) {
+	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
+	for _, address := range addresses {
+		lb.s.t.Log(lb.Run("env", "ROSTER_TOKEN="+token, "sh", "-c", `! roster endpoint enable haproxy - --shared-address $0 2>&1 &&
+			test ! -e /etc/keepalived/keepalived.conf -a ! -e /etc/roster/render`, address))
+	}
+}
+
 // Debian 13 has HAProxy 3.0. One host gets Roster's whole file, and the other keeps its own.
 func TestTwoBalancersShareAnAddressOnDebian13(t *testing.T) {
 	require.Slow(t)
@@ -88,36 +97,42 @@ func TestTwoBalancersShareAnAddressOnDebian13(t *testing.T) {
 		cluster.Until(t, bound, what, func() error { return useAllAt(t.Context(), address) })
 		t.Logf("%s after %v", what, time.Since(began).Round(time.Second/10))
 	}
-	keepalived := func(lb, peer balancerHost) {
-		device := strings.Fields(lb.Run("ip", "-o", "address", "show", "to", lb.on.Address))[1]
-		config := strings.NewReplacer("eth0", device, "10.0.0.8", lb.on.Address, "10.0.0.9", peer.on.Address, "10.0.0.10", floating).Replace(recipe(t, "traffic", "vrrp_instance"))
-		lb.Run("sh", "-c", `echo "$0" >/etc/keepalived/keepalived.conf; systemctl restart keepalived`, config)
-	}
+	const sharing = " --shared-address " + floating + " -- "
 	whole, own := s.bootBalancer(root), s.bootBalancer(root)
-	whole.enable(recipe(t, "traffic", "--https-cert"), "whole")
+	whole.refusesToShare(whole.on.Address, s.nodes[0].host.Address, "192.0.2.1", floating+"/24")
+	first := strings.Replace(recipe(t, "traffic", "--shared-address"), "10.0.0.7", floating, 1)
+	whole.enable(first, "whole")
+	serves("the first host serves", floating)
+	whole.enable(first, "whole") // it has the address now
+
+	own.on.Run("nft", "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; add rule ip wall in ip protocol 112 drop")
+	own.refusesToShare(floating)
+	own.on.Run("nft", "delete table ip wall")
 	before := own.Run("cat", "/etc/haproxy/haproxy.cfg")
-	if own.enable(recipe(t, "traffic", "--fragment")+cert, "own"); own.Run("cat", "/etc/haproxy/haproxy.cfg") != before {
+	own.enable(strings.Replace(recipe(t, "traffic", "--fragment"), " -- ", sharing, 1)+cert, "own")
+	if own.Run("cat", "/etc/haproxy/haproxy.cfg") != before {
 		t.Error("the operator's file has changed")
 	}
-	keepalived(whole, own)
-	serves("the first host serves", floating)
-	keepalived(own, whole)
+	lacksAddress := func(what string, lb balancerHost) {
+		cluster.HoldsFor(t, 5*time.Second, what, func() error {
+			if has := lb.Run("ip", "address", "show", "to", floating); has != "" {
+				return errors.New(has)
+			}
+			return nil
+		})
+	}
+	lacksAddress("the second host waits", own)
 
 	whole.Run("systemctl", "stop", "haproxy")
 	serves("without the first HAProxy, the second serves", floating)
 	whole.Run("systemctl", "start", "haproxy")
-	cluster.HoldsFor(t, 5*time.Second, "the address does not move back", func() error {
-		if has := whole.Run("ip", "address", "show", "to", floating); has != "" {
-			return errors.New(has)
-		}
-		return nil
-	})
+	lacksAddress("the address does not move back", whole)
 	own.on.Run("ip", "link", "set", "group", "default", "down")
 	serves("without the second host, the first serves", floating)
 
 	whole.Run("systemctl", "stop", "roster-render", "haproxy")
-	whole.enable("roster endpoint enable nginx - --"+cert, "nginx")
-	serves("nginx serves", whole.on.Address)
+	whole.enable("roster endpoint enable nginx -"+sharing+cert, "nginx")
+	serves("nginx serves", floating)
 }
 
 func TestEnvoyFollowsAServiceThatOneOfThreeNodesHas(t *testing.T) {
