@@ -68,6 +68,16 @@ func (s *fixture) planned(name string, step func()) tally {
 	return seen
 }
 
+// reloading is like planned. But each Dovecot reloads once, and closes the connections that have not logged in yet.
+func (s *fixture) reloading(name string, step func()) {
+	s.t.Helper()
+	seen := s.phase(name, step)
+	s.none(name+": sessions without a goodbye", seen.broken)
+	if len(seen.failedLogins) > len(s.nodes) {
+		s.none(name+": failed logins", seen.failedLogins)
+	}
+}
+
 // draining is like planned. But as in any drain, drain_timeout cuts the idlers that came in through that node.
 func (s *fixture) draining(name string, step func()) tally {
 	s.t.Helper()

@@ -100,9 +100,8 @@ func followPage(s *fixture, root string) {
 		s.awaitIdlers(s.nodes[:2]...)
 		r.followTo("roster status")
 	})
-	s.outage("the nodes trust two new addresses", r.trustNewHosts)
-	s.planned("a new node", func() { r.addNode(s.addContainer(root)) })
-	s.planned("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
+	s.reloading("a new node", func() { r.addNode(s.addContainer(root)) })
+	s.reloading("a new machine for mail-3", func() { r.replace(s.addContainerAs(root, "mail-3")) })
 	s.phase("turning it off", func() {
 		user := s.usersOn(s.nodes[1])[0]
 		r.followTo("user_proxy: true")
@@ -122,24 +121,14 @@ type reader struct {
 	*fixture
 	rest  []manual.GuideBlock
 	token string
-	// lost is the host that is off. newAddresses are those that the nodes have come to trust.
-	lost         *host
-	newAddresses string
+	// lost is the host that is off.
+	lost *host
 }
 
 var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
 
 func (r *reader) awaitServices(h *host) {
 	r.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
-}
-
-// trustNewHosts follows the block for a new address, for the new node and for the new machine of mail-3.
-func (r *reader) trustNewHosts() {
-	r.newAddresses = " 10.77.0.14 10.77.0.15"
-	r.rest[0].Text = strings.Replace(r.rest[0].Text, " 10.0.0.14", r.newAddresses, 1)
-	r.followTo("login_trusted_networks")
-	r.awaitIdlers(r.nodes[:2]...)
-	r.serve(10)
 }
 
 // firstSteps prepares a new host, and returns the blocks of steps 1 to 3 for it.
@@ -164,6 +153,7 @@ func (r *reader) addNode(h *host) {
 	r.followTo("activate " + h.name)
 	r.await("the new node has groups", func(st status) bool { return st.groups[h.name] > 0 })
 	r.everyUserWorks(h)
+	r.nodes[0].until("doveconf -h login_trusted_networks | grep -w " + h.address + " && ! roster status -o json | grep PEER_UNTRUSTED")
 }
 
 // replace gives the name of a lost host to a new one.
@@ -203,8 +193,7 @@ func (r *reader) followTo(text string) {
 
 func (r *reader) follow(h *host, b manual.GuideBlock) {
 	r.t.Helper()
-	text := strings.NewReplacer("--host 10.0.0.11", "--host "+h.address,
-		"10.0.0.13", "10.77.0.13"+r.newAddresses, "10.0.0.", "10.77.0.",
+	text := strings.NewReplacer("--host 10.0.0.11", "--host "+h.address, "10.0.0.", "10.77.0.",
 		"\nroster agent check", "\ntimeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
 		"topology apply", "topology apply --yes").Replace(manual.WithTokens(b.Text, map[string]string{"agent": r.token}))
 	switch {

@@ -121,6 +121,8 @@ func (d *mailDaemon) endProcesses() {
 	})
 }
 
+func (dovecot) Trust(context.Context, []string, bool) error { return nil }
+
 func (r dovecot) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	_ = r.do(func(d *mailDaemon) error { // an agent that is gone needs no answer
 		d.barred = d.h.has(unguarded) || d.barred && !d.up

@@ -79,29 +79,14 @@ func (s *Server) ReloadCertificate(ctx context.Context) error {
 
 // ReloadCuts implements mailcert.ReloadGuard.
 func (s *Server) ReloadCuts(ctx context.Context) (fix string, _ error) {
-	is, err := s.conf().Named(ctx, shutdownClients, shutdownTimeout)
+	is, err := s.conf().Named(ctx, doveconf.ShutdownClients, doveconf.ShutdownTimeout)
 	if err != nil {
 		return "", err
 	}
-	if setting := missingToKeepSessions(is); setting != "" {
+	if setting := doveconf.MissingToKeepSessions(is); setting != "" {
 		return "set `" + setting + "` in Dovecot's config", nil
 	}
 	return "", nil
-}
-
-// One of these says whether a reload ends sessions. The second replaces the first after Dovecot 2.4.5.
-// doveconf prints nothing for a name that it does not know.
-const shutdownClients, shutdownTimeout = "shutdown_clients", "service_shutdown_clients_timeout"
-
-// missingToKeepSessions returns the line that a config needs so that a reload ends no session, or "".
-func missingToKeepSessions(settings *doveconf.Section) string {
-	switch timeout := settings.Get(shutdownTimeout); {
-	case timeout == "infinite", settings.Get(shutdownClients) == "no":
-		return ""
-	case timeout != "":
-		return shutdownTimeout + " = infinite"
-	}
-	return shutdownClients + " = no"
 }
 
 // LastReload implements versions.ReloadClock. The process config starts only with the next client.

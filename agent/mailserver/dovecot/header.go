@@ -28,7 +28,7 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 	if err != nil {
 		return change, err
 	}
-	settings, err := s.conf().Named(ctx, trustedProxies, shutdownClients, shutdownTimeout, "service")
+	settings, err := s.conf().Named(ctx, trustedProxies, doveconf.ShutdownClients, doveconf.ShutdownTimeout, "service")
 	if err != nil {
 		return change, err
 	}
@@ -41,7 +41,7 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 		return change, err
 	}
 	effect := "Its sessions continue."
-	if missingToKeepSessions(settings) != "" {
+	if doveconf.MissingToKeepSessions(settings) != "" {
 		effect = "That ends its open sessions, and their clients log in again. To avoid that, drain this node first."
 	}
 	change.Reload = setup.Step{Text: "Reload Dovecot. " + effect, Do: func(ctx context.Context) error {

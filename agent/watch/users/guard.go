@@ -14,6 +14,7 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 	if !k.begun() {
 		return
 	}
+	k.trustPeers(ctx)
 	t, _ := k.current()
 	peers := slice.Filter(t.GetHosts(), func(h *v1.UserHost) bool { return h != k.own(t) && !h.GetSilent() })
 	guard := k.cfg.Server.Guard(ctx, slice.Map(peers, (*v1.UserHost).GetAddress))
@@ -26,6 +27,18 @@ func (k *Keeper) checkGuard(ctx context.Context) {
 			r.Guard, k.review = guard, review
 		})
 	}
+}
+
+// trustPeers keeps the server's list of peers current. If that fails, the guard reports the missing ones.
+func (k *Keeper) trustPeers(ctx context.Context) {
+	k.mu.Lock()
+	addresses := addressesAfter(k.addresses, k.newest)
+	k.mu.Unlock()
+	err := k.cfg.Server.Trust(ctx, addresses, k.cfg.Acts())
+	if err != nil && !k.trustFailed && ctx.Err() == nil {
+		k.cfg.Logger.Warn("the mail server may not trust all nodes of its store", "error", err)
+	}
+	k.trustFailed = err != nil
 }
 
 // Notices returns the warnings about the server's config and its ports.

@@ -54,7 +54,7 @@ type Config struct {
 	Calls func(context.Context) []usergroup.Calls
 	// Set returns the agent's newest set, or nil.
 	Set func() *v1.AssignmentSet
-	// Acts reports whether the agent may end processes, and run fences.
+	// Acts reports whether the agent may end processes, reload the server, and run fences.
 	Acts func() bool
 	// Unprobed reports whether the server has users, and no probe shows that it works, as in a drain.
 	// CheckFails reports whether its check fails in a drain.
@@ -78,6 +78,8 @@ type Keeper struct {
 	// state is used only by New and follow, and by Leave once Run has closed ended.
 	state          state
 	changed, ended chan struct{}
+	// trustFailed is used only by trustPeers.
+	trustFailed bool
 
 	mu     sync.Mutex
 	report *v1.UserReport

@@ -70,6 +70,8 @@ func (h *host) Release(_ context.Context, _ v1.Grouping, end usergroup.Set) (ope
 	return open, nil
 }
 
+func (*host) Trust(context.Context, []string, bool) error { return nil }
+
 func (h *host) Guard(context.Context, []string) (guard *v1.UserGuard) {
 	h.with(func() { guard = h.guard })
 	return guard

@@ -21,6 +21,9 @@ type Server interface {
 	// returns the groups that this host may still write to, also with an error. A process of an unknown
 	// user counts for all. The test group has the names of the last Own.
 	Release(ctx context.Context, by v1.Grouping, end Set) (open Set, err error)
+	// Trust lets the hosts at some addresses name the addresses of their clients. It reloads the server only with
+	// mayReload, and only if that ends no session. It is called before each Guard.
+	Trust(ctx context.Context, peers []string, mayReload bool) error
 	// Guard says whether the server follows Route and Own. peers has the addresses of the other hosts.
 	// It is called once a second, and repeats its last answer until something has changed.
 	Guard(ctx context.Context, peers []string) *v1.UserGuard

@@ -76,8 +76,13 @@ func (r *Reader) read(ctx context.Context, args ...string) (*Section, error) {
 	})
 }
 
-// Program describes the installed Dovecot. Series is a version such as "2.3".
-type Program struct{ Series, DefaultConfig string }
+// Program describes the installed Dovecot.
+type Program struct {
+	// Series is a version such as "2.3".
+	Series, DefaultConfig string
+	// KeepsSessions is the line of a config with which a reload ends no session.
+	KeepsSessions string
+}
 
 var header = regexp.MustCompile(`(?m)^# (\d+\.\d+)\..*: (/.*)$`)
 
@@ -86,7 +91,7 @@ func (r *Reader) Program(ctx context.Context) (Program, error) {
 	return r.program.Get(ctx, ProgramStamp(), "", func() (Program, error) {
 		text, err := r.ask(ctx, "doveconf", "-d")
 		if match := header.FindStringSubmatch(text); match != nil {
-			return Program{match[1], match[2]}, nil
+			return Program{match[1], match[2], MissingToKeepSessions(Parse(text))}, nil
 		}
 		return Program{}, cmp.Or(err, errHeader)
 	})
@@ -103,9 +108,10 @@ func (r *Reader) Stamp(ctx context.Context) string {
 }
 
 // Edited returns when a file of the config was last changed, added or removed, or a later time.
-func (r *Reader) Edited(ctx context.Context) time.Time {
+// It ignores some files.
+func (r *Reader) Edited(ctx context.Context, ignored ...string) time.Time {
 	r.Stamp(ctx) // it finds the files
-	return r.includes.edited()
+	return r.includes.edited(ignored)
 }
 
 // ProgramStamp returns a text that changes when another Dovecot is installed.

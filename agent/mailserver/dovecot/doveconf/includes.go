@@ -52,12 +52,14 @@ func (in *includes) stamp(config string) string {
 }
 
 // edited returns the last change of the files that stamp has found.
-func (in *includes) edited() (last time.Time) {
+func (in *includes) edited(ignored []string) (last time.Time) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	var paths []string
 	for path, file := range in.files {
-		paths = append(paths, path)
+		if !slices.Contains(ignored, path) {
+			paths = append(paths, path)
+		}
 		for _, pattern := range file.patterns {
 			if _, isFile := in.files[pattern]; !isFile {
 				paths = append(paths, filepath.Dir(pattern)) // only its folder shows that a file was removed

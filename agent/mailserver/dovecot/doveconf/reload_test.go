@@ -1,10 +1,6 @@
-package dovecot
+package doveconf
 
-import (
-	"testing"
-
-	"roster/agent/mailserver/dovecot/doveconf"
-)
+import "testing"
 
 func TestEitherNameOfTheSettingKeepsSessionsInAReload(t *testing.T) {
 	for printed, want := range map[string]string{
@@ -14,7 +10,7 @@ func TestEitherNameOfTheSettingKeepsSessionsInAReload(t *testing.T) {
 		"service_shutdown_clients_timeout = 0":        "service_shutdown_clients_timeout = infinite",
 		"service_shutdown_clients_timeout = 4 hours":  "service_shutdown_clients_timeout = infinite",
 	} {
-		if got := missingToKeepSessions(doveconf.Parse(printed)); got != want {
+		if got := MissingToKeepSessions(Parse(printed)); got != want {
 			t.Errorf("%s: it asks for %q", printed, got)
 		}
 	}

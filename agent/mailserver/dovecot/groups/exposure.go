@@ -35,7 +35,7 @@ func (s *Server) Exposures(ctx context.Context, nodes []string) (all []*v1.Notic
 	if wide := beyondNodes(trustedNetworks(disk), nodes); len(wide) > 0 && len(nodes) > 0 {
 		warn(warnTrustsOthers, "login_trusted_networks has more than the nodes: "+strings.Join(wide, ", ")+
 			". Clients from there, or behind a balancer there, can log in without TLS and choose their address; "+
-			"fix: list only the single addresses of the nodes, and of your own webmail or director")
+			"fix: list only your own webmail or director, since Roster adds the nodes")
 	}
 	if last, _ := os.ReadFile(lastPortOfNFS); reachesMailPorts(string(last)) { // without NFS, there is no such file
 		warn(warnNFSTakesPorts, "NFS can take port 993 or 995 while Dovecot is stopped, and Dovecot then cannot start; "+

@@ -130,7 +130,7 @@ func judgePeer(all map[string]settings, address string) error {
 		networks := all[view].list("login_trusted_networks")
 		a, err := parseAddress(address) // an error is the fault of that node
 		if err == nil && !slices.ContainsFunc(networks, func(network string) bool { return contains(network, a.Addr()) }) {
-			return diagnosis.Errorf("the node at %s %w for %s; fix: add the address of each node there", a.Addr(), errUntrusted, view)
+			return diagnosis.Errorf("the node at %s %w for %s; fix: set that list only above Roster's include, and outside any block", a.Addr(), errUntrusted, view)
 		}
 	}
 	return nil

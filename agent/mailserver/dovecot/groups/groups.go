@@ -3,7 +3,7 @@
 // passdbs that look the user's group up in the file "routes", and userdbs that refuse the user
 // unless the group is in the file "owned".
 //
-// The package never reloads Dovecot, and never edits the operator's files. It must not know how
+// The package reloads Dovecot only in [Server.Trust], and never edits the operator's files. It must not know how
 // owners are chosen. Begin reading at [Server.Route], [Server.Release] and [Server.Guard]. Linux only.
 package groups
 
@@ -48,6 +48,8 @@ type Server struct {
 	guard   guard
 	files   files
 	release release
+	// reloadedFor is the version of the peers' file for which Trust has last tried a reload.
+	reloadedFor string
 	// listsDeliveries is true if `doveadm who` is known to list LMTP.
 	listsDeliveries atomic.Bool
 	// renames is true if a userdb may change a name, so that the name alone does not show its group.

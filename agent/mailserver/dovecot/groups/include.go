@@ -13,6 +13,7 @@ import (
 	"strings"
 	"text/template"
 
+	"roster/agent/mailserver/dovecot/doveconf"
 	"roster/internal/diagnosis"
 	"roster/proto/atomicfile"
 )
@@ -119,7 +120,7 @@ func (s *Server) databases(series string, own netip.AddrPort, separates bool) []
 }
 
 // writeInclude writes Roster's part of Dovecot's config, unless the file has it.
-func (s *Server) writeInclude(series string) error {
+func (s *Server) writeInclude(installed doveconf.Program) error {
 	own, err := parseAddress(s.cfg.Address)
 	if err != nil || s.cfg.ReadOnly {
 		return err
@@ -128,8 +129,15 @@ func (s *Server) writeInclude(series string) error {
 	for i, p := range protocols {
 		ports[p.service] = int(own.Port()) + i
 	}
+	series, separates := installed.Series, s.includeSeparates()
+	values := map[string]any{"Series": series, "Host": own.Addr(), "Ports": ports, "Databases": s.databases(series, own, separates)}
+	if separates { // so the include of 0.5.0 changes only once
+		values["Peers"], values["KeepsSessions"] = s.peersFile(), installed.KeepsSessions
+	}
+	if err := s.createPeersFile(series); err != nil {
+		return err
+	}
 	var text strings.Builder
-	values := map[string]any{"Series": series, "Host": own.Addr(), "Ports": ports, "Databases": s.databases(series, own, s.includeSeparates())}
 	if err := includeTemplate.Execute(&text, values); err != nil {
 		return err
 	}
@@ -155,8 +163,7 @@ func (s *Server) Lines(context.Context) []string {
 		"# With several, add skip = authenticated to the later passdbs, and skip = found to the later userdbs.",
 		"# In a new file doveadm-password.conf of mode 0600, with one secret for all nodes:",
 		"doveadm_password = SECRET",
-		"# At the end of dovecot.conf, with the address of each node:",
-		"login_trusted_networks = ADDRESSES",
+		"# At the end of dovecot.conf:",
 		"!include_try doveadm-password.conf",
 		"!include " + s.cfg.Include,
 	}

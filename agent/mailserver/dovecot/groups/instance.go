@@ -72,7 +72,7 @@ func (s *Server) find(ctx context.Context) (instance, error) {
 	if installed.Series != series23 && installed.Series != series24 {
 		return instance{}, errors.Join(errSeries, err)
 	}
-	unwritten := s.writeInclude(installed.Series)
+	unwritten := s.writeInclude(installed)
 	if !f.last.master.Alive() {
 		in := instance{
 			series: installed.Series, config: cmp.Or(s.cfg.Conf.Config(), installed.DefaultConfig),
