@@ -1,6 +1,7 @@
 // Package manual reads the Markdown pages of the repository, for tests. It owns the split of
 // a page into prose and code blocks, the rules by which a guide says where a block belongs,
-// and the comparison of shown output with real output. It must not know what the pages say.
+// the count of a reader's effort, and the comparison of shown output with real output. It must not
+// know what the pages say.
 package manual
 
 import (
