@@ -107,3 +107,26 @@ func (m *Member) followAuthorities(ctx context.Context, r *client.Renewal) {
 		}
 	}
 }
+
+// keepRootCertificate keeps root on this member's host an admin.
+func (m *Member) keepRootCertificate(ctx context.Context) error {
+	if m.signer == nil {
+		return nil
+	}
+	var logged string
+	for ctx.Err() == nil {
+		changed := m.machine.Changed()
+		err := m.signer.KeepRoot(ctx, m.party())
+		if err != nil && ctx.Err() == nil && err.Error() != logged {
+			logged = err.Error()
+			m.log.Warn("root on this host has no new certificate", "error", err)
+		}
+		pause.For(ctx, rootCheckPause)
+		validity := m.machine.State().Authorities().GetValidity().AsDuration()
+		waitForChange(ctx, changed, min(time.Minute, validity/10))
+	}
+	return nil
+}
+
+// rootCheckPause is the shortest time between two looks at root's certificate.
+const rootCheckPause = 500 * time.Millisecond

@@ -195,7 +195,7 @@ func (m *Member) Run(ctx context.Context) error {
 	m.leaderSeen.load(m.cfg.Dir)
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
-		m.renewCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS, m.followScaled, m.noteLeaders,
+		m.renewCertificate, m.keepRootCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS, m.followScaled, m.noteLeaders,
 		func(ctx context.Context) error { return m.backends.Run(ctx, m.machine) },
 	} {
 		group.Go(func() error { return run(ctx) })

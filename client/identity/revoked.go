@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -28,6 +29,21 @@ const AllUsers = "user/*"
 // HostPrefix begins the name of a viewer that is the host of a balancer or a verifier.
 const HostPrefix = "host-"
 
+// rootPrefix begins the name of the admin that root is on a member's host.
+const rootPrefix = "root-of-"
+
+// RootOf returns the admin that root is on the host of a member. It has its rights only while that member
+// belongs to the cluster.
+func RootOf(cluster, member string) Identity {
+	return Identity{Cluster: cluster, Role: Admin, Name: rootPrefix + member}
+}
+
+// RootsMember returns the member for which RootOf returns this identity.
+func (i Identity) RootsMember() (member string, isRoot bool) {
+	member, isRoot = strings.CutPrefix(i.Name, rootPrefix)
+	return member, isRoot && i.Role == Admin
+}
+
 // RevokedAt returns when the certificates of this identity were last revoked, or the zero time.
 // ofParty returns that for one party.
 func (i Identity) RevokedAt(ofParty func(party string) time.Time) time.Time {
@@ -36,10 +52,11 @@ func (i Identity) RevokedAt(ofParty func(party string) time.Time) time.Time {
 	if !i.Role.IsUser() || isHost {
 		return own
 	}
-	if all := ofParty(AllUsers); all.After(own) {
-		return all
+	times := []time.Time{own, ofParty(AllUsers)}
+	if member, isRoot := i.RootsMember(); isRoot {
+		times = append(times, ofParty(Identity{Role: Member, Name: member}.Party()))
 	}
-	return own
+	return slices.MaxFunc(times, time.Time.Compare)
 }
 
 // CheckRevoked returns an error if a certificate was revoked. revokedAt returns when the

@@ -40,6 +40,8 @@ The keys are:
 Give all of ca, cert and key. Leave them out only for a cluster on a loopback address. Relative
 paths start at the folder of the file.
 
+On a member's host, root needs no file: it has a context with the cluster's name, as an admin.
+
 Commands take their settings from these places, in order of priority:
 
 1. Flags such as --member. Each flag replaces only its own value.

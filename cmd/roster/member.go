@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"roster/client"
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
@@ -84,11 +86,20 @@ To use the host for a member again, move the data folder away and run "roster jo
 		if err := write.confirm(ctx, sh, fmt.Sprintf("Remove member %s permanently?", memberLabel(member)), "fix: add --yes to remove it without a question"); err != nil {
 			return err
 		}
-		response, err := call(ctx, sh, v1.NewClusterServiceClient(link).RemoveMember, &v1.RemoveMemberRequest{
-			RequestId: write.id(link), Id: member.GetId(),
-		})
+		response, err := removeMember(ctx, sh, link, write.id(link), member)
 		return write.printResult(sh, err, response, "Member %s is removed. Stop it, and move its data folder away.", memberLabel(member))
 	})
+}
+
+// removeMember removes a member. Root on that member's host loses its rights in the same moment, and may
+// then get a refusal instead of the answer.
+func removeMember(ctx context.Context, sh *shell, link *connect.Link, requestID string, member *v1.Member) (*v1.RemoveMemberResponse, error) {
+	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).RemoveMember, &v1.RemoveMemberRequest{RequestId: requestID, Id: member.GetId()})
+	caller, _ := sh.connect.Files.Identity() // there may be no certificate
+	if client.Reason(err) == "REVOKED" && caller == identity.RootOf(caller.Cluster, member.GetName()) {
+		return &v1.RemoveMemberResponse{}, nil
+	}
+	return response, err
 }
 
 func newMemberTransfer(sh *shell) *cobra.Command {
@@ -170,7 +181,7 @@ To remove a member that is down, use "roster member remove".`,
 				return fmt.Errorf("hand leadership over: %w", err)
 			}
 		}
-		response, err := call(ctx, sh, cluster.RemoveMember, &v1.RemoveMemberRequest{RequestId: write.id(link), Id: member.GetId()})
+		response, err := removeMember(ctx, sh, link, write.id(link), member)
 		return write.printResult(sh, err, response, "Member %s is removed. When its process has ended, move its data folder away.", memberLabel(member))
 	})
 }

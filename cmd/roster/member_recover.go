@@ -97,7 +97,7 @@ func (sh *shell) replaceAdmin(dir string, recovered raftnode.Identity, state *fs
 	if err != nil {
 		return err
 	}
-	if err := authority.WriteAdmin(dir, state); err != nil {
+	if err := cmp.Or(authority.WriteAdmins(dir, recovered.Name, state), keepOwner(dir)); err != nil {
 		return err
 	}
 	sh.becomeAdmin(recovered, identity.In(folder), hostport.IsLoopback(recovered.Address))

@@ -59,6 +59,9 @@ func (sh *shell) printOwnSteps(dir string, made raftnode.Identity, local bool) e
 // becomeAdmin makes the user an admin, and says how. If only this machine reaches the member, the cluster
 // may be a trial. It then gets no context, which would also apply to other addresses.
 func (sh *shell) becomeAdmin(made raftnode.Identity, admin identity.Files, local bool) {
+	if !local && admin == identity.In(authority.AdminFolder(defaultData)) {
+		admin = identity.In(authority.RootFolder(defaultData)) // the member renews it, and it ends with the member
+	}
 	var path string
 	var err error
 	if local {

@@ -53,8 +53,11 @@ func (n *Node) StorePeers(peers map[string]string) error {
 }
 
 // StoredPeers returns the addresses that StorePeers stored, by member id.
-func (n *Node) StoredPeers() (map[string]string, error) {
-	content, err := os.ReadFile(filepath.Join(n.cfg.Dir, peersName))
+func (n *Node) StoredPeers() (map[string]string, error) { return ReadPeers(n.cfg.Dir) }
+
+// ReadPeers is StoredPeers for a data folder, which may be in use.
+func ReadPeers(dir string) (map[string]string, error) {
+	content, err := os.ReadFile(filepath.Join(dir, peersName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -112,6 +112,9 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 	if !who.Role.IsUser() {
 		return nil, rpcerror.Invalid("role %s is not for users: choose viewer, operator or admin", who.Role)
 	}
+	if member, isRoot := who.RootsMember(); isRoot {
+		return nil, rpcerror.Invalid("the name %s is for root on the host of a member %s: choose another", who.Name, member)
+	}
 	if err := c.checkSigner(request); err != nil {
 		return nil, err
 	}

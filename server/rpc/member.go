@@ -75,8 +75,12 @@ var joinCalls = []string{
 // method of the public API. Only current members have all rights of that role. Other
 // owners of such a certificate may only join. PeerService has its own checks, since members
 // call each other before they know who the members are.
+//
+// Root on a member's host also needs that member to be current. A removed member that is cut off
+// goes on renewing root's certificate, and no revocation covers the new one.
 func (m *Member) CheckMemberCall(ctx context.Context, who identity.Identity, method string) error {
-	if !strings.HasPrefix(method, "/roster.v1.") || who.Name == m.Name || m.refuseMemberCall(who, method) == nil {
+	isOwn := who.Role == identity.Member && who.Name == m.Name || who == identity.RootOf(who.Cluster, m.Name)
+	if !strings.HasPrefix(method, "/roster.v1.") || isOwn || m.refuseMemberCall(who, method) == nil {
 		return nil
 	}
 	// The member's record or the use of its token may be in the log, and not applied here yet.
@@ -87,7 +91,12 @@ func (m *Member) CheckMemberCall(ctx context.Context, who identity.Identity, met
 }
 
 func (m *Member) refuseMemberCall(who identity.Identity, method string) error {
+	member, isRoot := who.RootsMember()
 	switch state := m.Machine.State(); {
+	case isRoot && party.IsMember(state, member):
+		return nil
+	case isRoot:
+		return rpcerror.New(codes.Unauthenticated, rpcerror.Revoked, "%s is no longer a member, so root on its host is no admin; fix: use another member's host", member)
 	case party.IsMember(state, who.Name):
 		return nil
 	case m.Signer != nil && party.Former(state, who.Name):

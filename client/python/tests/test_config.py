@@ -44,6 +44,18 @@ class Loading(unittest.TestCase):
         self.assertEqual(self.load(**variables), Config(["127.0.0.1:6", "[::1]:7"]))
         self.assertEqual(self.load("host", **variables).members, ["127.0.0.1:5"])
 
+    def test_root_on_a_members_host_needs_no_file(self):
+        data = self.home / "member"
+        (data / "root").mkdir(parents=True)
+        (data / "root/certificate.pem").touch()
+        (data / "member.json").write_text('{"cluster_name": "mail", "address": "192.0.2.2:7401"}')
+        (data / "peers.json").write_text('{"a": "192.0.2.1:7401"}')
+        with mock.patch("roster.client._contexts.MEMBER_DATA", str(data)):
+            self.assertEqual(self.load().members, ["192.0.2.2:7401", "192.0.2.1:7401"])
+            self.assertEqual(self.load().files.cert, str(data / "root/certificate.pem"))
+            self.user.write_text(USER)
+            self.assertEqual(self.load("mail").files.key, "/k.pem")
+
     def test_the_members_that_commands_have_learned_are_used(self):
         self.user.write_text(USER)
         entry = {"given": ["127.0.0.1:2", "127.0.0.1:3"], "ca": f"{self.user.parent}/ca.pem", "members": ["[::1]:8"]}

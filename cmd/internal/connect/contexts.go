@@ -38,7 +38,7 @@ type Contexts struct {
 
 // LoadContexts reads the files of the user and of the host. A file that does not exist
 // has no contexts. The user's contexts hide those of the host with the same
-// name.
+// name. On a member's host, root has one more context, which no file has.
 func LoadContexts() (Contexts, error) {
 	var paths []string
 	if own, err := UserFile(); err == nil { // a service may have no home
@@ -67,6 +67,7 @@ func LoadContexts() (Contexts, error) {
 			known.Files[c.GetName()] = path
 		}
 	}
+	known.addRoot(DefaultData)
 	if known.GetCurrent() == "" && len(known.GetContexts()) > 0 {
 		known.Current = known.GetContexts()[0].GetName()
 	}

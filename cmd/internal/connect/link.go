@@ -102,7 +102,7 @@ func (f *Flags) useContext() error {
 		f.Members, f.known = c.GetMembers(), keptUnder(c)
 	}
 	if f.Files.IsZero() {
-		f.Files = identity.Files{CA: c.GetCa(), Cert: c.GetCert(), Key: c.GetKey()}
+		f.Files = filesOf(c)
 	}
 	return nil
 }

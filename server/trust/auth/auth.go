@@ -51,7 +51,7 @@ type Config struct {
 	RevokedAt func(party string) time.Time
 	// AwaitState returns once the member's state has been current since its start. It may be nil.
 	AwaitState func(context.Context) error
-	// CheckMemberCall returns an error if a caller with the role member may not make a call
+	// CheckMemberCall returns an error if a member, or root on its host, may not make a call
 	// that the table allows. It may be nil.
 	CheckMemberCall func(ctx context.Context, who identity.Identity, method string) error
 	// Leaderless returns for how long this member has known no leader. It may be nil.
@@ -252,8 +252,13 @@ func (g *Guard) authorise(ctx context.Context, method string, who identity.Ident
 			return err
 		}
 	}
-	if err := g.checkClusterID(ctx); err != nil || who.Role != identity.Member || g.config.CheckMemberCall == nil {
+	if err := g.checkClusterID(ctx); err != nil {
 		return err
+	}
+	_, isRoot := who.RootsMember()
+	dependsOnMember := isRoot || who.Role == identity.Member
+	if !dependsOnMember || g.config.CheckMemberCall == nil {
+		return nil
 	}
 	return g.config.CheckMemberCall(ctx, who, method)
 }

@@ -105,7 +105,8 @@ func (s *Signer) Sign(ctx context.Context, r Request) (*v1.Certificate, error) {
 	if err := s.Fresh(ctx); err != nil {
 		return nil, err
 	}
-	return s.signNow(ctx, r, s.Machine.State().Authorities())
+	state := s.Machine.State()
+	return s.signNow(ctx, state, r, state.Authorities())
 }
 
 // SignOwn issues a certificate for this member. Without a leader, it uses the newest
@@ -119,11 +120,10 @@ func (s *Signer) SignOwn(ctx context.Context, r Request) (*v1.Certificate, error
 	if err != nil {
 		return nil, err
 	}
-	return s.signNow(ctx, r, authorities)
+	return s.signNow(ctx, s.Machine.State(), r, authorities)
 }
 
-func (s *Signer) signNow(ctx context.Context, r Request, authorities *storev1.Authorities) (*v1.Certificate, error) {
-	state := s.Machine.State()
+func (s *Signer) signNow(ctx context.Context, state *fsm.State, r Request, authorities *storev1.Authorities) (*v1.Certificate, error) {
 	if authorities == nil {
 		return nil, ErrExternal
 	}

@@ -53,7 +53,7 @@ func NewFirst(cluster string, validity time.Duration) (*First, error) {
 	return &First{cluster: cluster, authorities: authorities, unsealKey: unsealKey}, nil
 }
 
-// Write writes the unsealing key, and the certificates of the first member and an admin, to
+// Write writes the unsealing key, and the certificates of the first member and its admins, to
 // a data folder. revokedAt returns when the certificates of a party were last revoked, so
 // that the new ones begin later. It may be nil.
 func (f *First) Write(dir, member string, revokedAt func(party string) time.Time, hosts ...string) error {
@@ -69,22 +69,24 @@ func (f *First) Write(dir, member string, revokedAt func(party string) time.Time
 		revokedAt = func(string) time.Time { return time.Time{} }
 	}
 	own := identity.Identity{Cluster: f.cluster, Role: identity.Member, Name: member}
-	return errors.Join(f.writeCertificate(dir, own, hosts, own.RevokedAt(revokedAt)), f.writeAdmin(dir, revokedAt))
+	return errors.Join(f.writeCertificate(dir, own, hosts, own.RevokedAt(revokedAt)), f.writeAdmins(dir, member, revokedAt))
 }
 
-// WriteAdmin writes a new certificate for the first admin to the data folder of a member that has the state.
-func WriteAdmin(dir string, state *fsm.State) error {
+// WriteAdmins writes new certificates for the first admin and for root to the data folder of a member that has the state.
+func WriteAdmins(dir, member string, state *fsm.State) error {
 	unsealKey, err := readUnsealKey(dir)
 	if err != nil {
 		return err
 	}
 	f := &First{cluster: state.Cluster().GetName(), authorities: state.Authorities(), unsealKey: unsealKey}
-	return f.writeAdmin(dir, state.RevokedAt)
+	return f.writeAdmins(dir, member, state.RevokedAt)
 }
 
-func (f *First) writeAdmin(dir string, revokedAt func(party string) time.Time) error {
-	admin := identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}
-	return f.writeCertificate(AdminFolder(dir), admin, nil, admin.RevokedAt(revokedAt))
+func (f *First) writeAdmins(dir, member string, revokedAt func(party string) time.Time) error {
+	admin, root := identity.Identity{Cluster: f.cluster, Role: identity.Admin, Name: "admin"}, identity.RootOf(f.cluster, member)
+	return errors.Join(
+		f.writeCertificate(AdminFolder(dir), admin, nil, admin.RevokedAt(revokedAt)),
+		f.writeCertificate(RootFolder(dir), root, nil, root.RevokedAt(revokedAt)))
 }
 
 func (f *First) writeCertificate(dir string, who identity.Identity, hosts []string, revoked time.Time) error {
@@ -110,5 +112,5 @@ func (f *First) writeCertificate(dir string, who identity.Identity, hosts []stri
 
 // KeyFiles returns the files with secret keys that a member's data folder may have.
 func KeyFiles(dir string) []string {
-	return []string{filepath.Join(dir, unsealFile), identity.In(AdminFolder(dir)).Key}
+	return []string{filepath.Join(dir, unsealFile), identity.In(AdminFolder(dir)).Key, identity.In(RootFolder(dir)).Key}
 }

@@ -63,7 +63,7 @@ func (w *ExpiryWatcher) See(c *x509.Certificate) {
 	name := "authority " + fingerprint(c)
 	if !c.IsCA {
 		who, err := identity.FromCertificate(c)
-		if err != nil {
+		if err != nil || isRoot(who) {
 			return
 		}
 		name = who.URI()
@@ -100,14 +100,25 @@ func (w *ExpiryWatcher) Issued(ctx context.Context, issued *v1.Certificate, rene
 	if err != nil {
 		return
 	}
+	who, err := identity.FromCertificate(c)
+	if err != nil || isRoot(who) {
+		return
+	}
 	w.See(c)
-	state, name := w.Machine.State(), c.URIs[0].String()
+	state, name := w.Machine.State(), who.URI()
 	if !renewal && state.NotedCertificate(name) == nil {
 		return
 	}
 	if err := w.Note(ctx, record(name, c, ownAuthorities(state))); err != nil {
 		w.Logger.Debug("a new certificate was not recorded yet", "identity", name, "error", err)
 	}
+}
+
+// isRoot reports whether a member keeps this certificate. It tells nobody of a renewal, so the
+// certificate that was last seen says nothing about the present one.
+func isRoot(who identity.Identity) bool {
+	_, is := who.RootsMember()
+	return is
 }
 
 func ownAuthorities(state *fsm.State) (own []*x509.Certificate) {

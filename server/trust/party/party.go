@@ -28,6 +28,9 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 	}
 	for _, m := range state.Members() {
 		add(identity.Member, m.GetName())
+		if state.Authorities() != nil {
+			add(identity.Admin, identity.RootOf("", m.GetName()).Name)
+		}
 	}
 	for _, n := range state.Nodes() {
 		add(identity.Agent, n.GetId())

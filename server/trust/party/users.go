@@ -53,6 +53,9 @@ func WaitingUsers(state *fsm.State, seen []*x509.Certificate, now time.Time) (na
 		return nil
 	}
 	for who, u := range usersOf(state, seen) {
+		if _, isRoot := who.RootsMember(); isRoot {
+			continue // its member renews it
+		}
 		renewed := authorities.GetIssuer() == 1 && u.issued.After(authorities.GetIssuerTime().AsTime())
 		expired := !u.expires.IsZero() && now.After(u.expires) && u.acted.Before(u.expires)
 		if !renewed && !expired && !u.revokedBy(who.RevokedAt(state.RevokedAt)) {

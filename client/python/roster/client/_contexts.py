@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 import yaml
 
-from ._address import split
+from ._address import is_loopback, split
 from ._errors import ConfigError
 from ._tls import Files
 
 _MAX_FILE = 512 << 10
+MEMBER_DATA = "/var/lib/roster/member"
 
 
 @dataclass(frozen=True)
@@ -29,6 +30,8 @@ def find(name: str, paths: list[str]) -> Context | None:
         name = name or current
         for context in contexts:
             known.setdefault(context.name, context)
+    if root := _of_root():
+        known.setdefault(root.name, root)
     if not name:
         return next(iter(known.values()), None)
     if name not in known:
@@ -49,6 +52,24 @@ def learned(context: Context, path: str) -> list[str]:
     except (OSError, ValueError, LookupError, TypeError):
         pass
     return []
+
+
+def _of_root() -> Context | None:
+    """Returns the context that root has on a member's host. Other accounts cannot read the member's folder."""
+    ca, cert = (os.path.join(MEMBER_DATA, "root", name) for name in ("ca.pem", "certificate.pem"))
+    member = _member_file("member.json")
+    if "address" not in member or is_loopback(split(member["address"])[0]) or not os.path.exists(cert):
+        return None
+    peers = sorted(_member_file("peers.json").values())
+    return Context(member["cluster_name"], [member["address"], *peers], Files(ca, cert, cert))
+
+
+def _member_file(name: str) -> dict[str, str]:
+    try:
+        with open(os.path.join(MEMBER_DATA, name), "rb") as file:
+            return dict(json.loads(file.read(_MAX_FILE)))
+    except (OSError, ValueError, TypeError):
+        return {}
 
 
 def _read(path: str) -> tuple[str, list[Context]]:
