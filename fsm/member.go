@@ -79,8 +79,14 @@ func checkMember(m *v1.Member) error {
 			return err
 		}
 	}
+	if size := proto.Size(m.GetPorts()); size > maxMemberPorts {
+		return fmt.Errorf("the flags for the ports of member %s have %d bytes, and the limit is %d", m.GetId(), size, maxMemberPorts)
+	}
 	return checkText("version", m.GetVersion(), maxName)
 }
+
+// maxMemberPorts is the size limit of a member's ports, in bytes. Records have ports from schema 6 on.
+const maxMemberPorts = 64 << 10
 
 // sameIdentity returns the name of a field that must be unique but is equal in a and b. It
 // returns "" if there is no such field.

@@ -179,6 +179,7 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Node.kept_services":                     {schema: schema.Sixth},
 
 	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
+	"roster.v1.Member.ports":            {schema: schema.Sixth},
 
 	"roster.store.v1.ApplyTopology.allow_end": {schema: schema.Sixth},
 	"roster.v1.Sender.has_ptr":                {schema: schema.Sixth},

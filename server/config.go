@@ -33,9 +33,9 @@ type Config struct {
 	RaftAddress string
 	Address     string
 	// HTTPListen is the address of the HTTP port, host:port. If it is empty, the member
-	// has no HTTP port.
+	// has only the HTTP port that it has inherited; see package ports.
 	HTTPListen string
-	// DNS describes the DNS port. If it is zero, the member has none.
+	// DNS describes the DNS port. If it is zero, the member has only the one that it has inherited.
 	DNS DNSConfig
 	// Heartbeat is how often agents report. Default 2 s.
 	Heartbeat time.Duration

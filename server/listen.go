@@ -60,9 +60,9 @@ func (m *Member) markHost(ctx context.Context) error {
 type DNSConfig = dns.Config
 
 // openDNS opens the DNS port if the configuration names an address for it.
-func (m *Member) openDNS() (err error) {
-	if m.cfg.DNS.Listen != "" {
-		m.dns, err = dns.New(m.cfg.DNS, m.machine, m.cfg.Dir, m.log, m.cfg.Network.Listen)
+func (m *Member) openDNS(config DNSConfig) (err error) {
+	if config.Listen != "" {
+		m.dns, err = dns.New(config, m.machine, m.cfg.Dir, m.log, m.cfg.Network.Listen)
 	}
 	if m.dns != nil {
 		m.dns.Dial, m.peer.DNS = m.cfg.Network.Dial, m.dns

@@ -49,6 +49,7 @@ type Member struct {
 	listener net.Listener
 	web      *web        // nil if the member has no HTTP port
 	dns      *dns.Server // nil if the member has no DNS port
+	dnsKey   []byte      // the file with the TSIG key, if the member can seal it
 	survival *survival.Cache
 	expiry   *authority.ExpiryWatcher
 	// signer is nil if the certificates come from an external authority.

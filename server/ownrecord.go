@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 
 	"roster/fsm"
 	"roster/proto/pause"
@@ -77,9 +78,11 @@ func (m *Member) updateOwnRecordOnce(ctx context.Context) error {
 		return nil
 	}
 	own := m.raft.Self()
-	own.Trust = m.trust.Load()
+	own.Trust, own.Ports = m.trust.Load(), m.ownPorts(known.GetPorts())
+	state.DropNewerFields(own)
 	if known.GetName() != own.GetName() || known.GetRaftAddress() != own.GetRaftAddress() || known.GetAddress() != own.GetAddress() ||
-		known.GetMaxSchema() != own.GetMaxSchema() || known.GetVersion() != own.GetVersion() || known.GetTrust() != own.GetTrust() {
+		known.GetMaxSchema() != own.GetMaxSchema() || known.GetVersion() != own.GetVersion() || known.GetTrust() != own.GetTrust() ||
+		!proto.Equal(known.GetPorts(), own.GetPorts()) {
 		result, err := m.leader.Propose(ctx, m.uri(), "", fsm.Command(&storev1.PutMember{Member: own}))
 		if err != nil {
 			return err

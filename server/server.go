@@ -100,10 +100,7 @@ func (m *Member) open() error {
 	if err := m.createServices(certs); err != nil {
 		return err
 	}
-	if err := m.openDNS(); err != nil {
-		return err
-	}
-	return m.openWeb()
+	return m.openPorts()
 }
 
 // openRaft opens the data folder and the Raft port.

@@ -25,21 +25,21 @@ type web struct {
 
 const webBuffer = 64 << 10
 
-// openWeb opens the HTTP port if the configuration names an address for it.
-func (m *Member) openWeb() (err error) {
-	if m.cfg.HTTPListen == "" {
+// openWeb opens the HTTP port at an address, unless that is empty.
+func (m *Member) openWeb(listen string) (err error) {
+	if listen == "" {
 		return nil
 	}
 	config := http.Config{
 		RevokedAt: m.revokedOrFormer,
-		Listen:    m.cfg.HTTPListen, ClusterName: m.identity.ClusterName, Collect: m.metrics, Ready: m.notReady, Logger: m.log,
+		Listen:    listen, ClusterName: m.identity.ClusterName, Collect: m.metrics, Ready: m.notReady, Logger: m.log,
 	}
 	if m.cfg.secure() {
 		if config.TLS, err = identity.WebTLS(m.cfg.TLS, m.identity.ClusterName); err != nil {
 			return err
 		}
 		m.watchCertificates(config.TLS)
-	} else if err := onlyLoopback(m.cfg.HTTPListen); err != nil {
+	} else if err := onlyLoopback(listen); err != nil {
 		return err
 	}
 	w := &web{memory: bufconn.Listen(webBuffer)}

@@ -117,10 +117,14 @@ func join(ctx context.Context, sh *shell, place memberFlags) (raftnode.Identity,
 		return identity, err
 	}
 	identity = raftnode.Identity{ID: id, Name: place.name, RaftAddress: place.raftAddress, Address: place.address, Replaces: replaces}
-	cluster, err := requestJoin(ctx, sh, identity)
+	response, err := requestJoin(ctx, sh, identity)
 	if err != nil {
 		return identity, err
 	}
+	if err := inheritPorts(sh, place.dir, identity, response.GetMembers()); err != nil {
+		return identity, err
+	}
+	cluster := response.GetCluster()
 	identity.ClusterID, identity.ClusterName = cluster.GetId(), cluster.GetName()
 	identity.Epoch = cluster.GetEpoch()
 	identity.Certificates = !sh.connect.Files.IsZero()
@@ -150,7 +154,7 @@ func checkJoinFolder(place memberFlags) (raftnode.Identity, error) {
 
 // requestJoin asks the cluster to add the member. It may be called again for the
 // same member.
-func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.Cluster, error) {
+func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v1.JoinMemberResponse, error) {
 	link, err := sh.connect.Open()
 	if err != nil {
 		return nil, err
@@ -163,7 +167,7 @@ func requestJoin(ctx context.Context, sh *shell, identity raftnode.Identity) (*v
 	if err == nil && (response.GetCluster().GetId() == "" || response.GetCluster().GetName() == "") {
 		err = errors.New("the answer does not say which cluster it is")
 	}
-	return response.GetCluster(), err
+	return response, err
 }
 
 // joiningRecord returns the record with which a member joins.

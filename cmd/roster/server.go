@@ -45,7 +45,7 @@ See docs/operate/upgrades.md.`,
 	cmd.Flags().StringVar(&config.RaftListen, "raft-listen", "", "`address` to listen on for other members (default: the member's raft address)")
 	cmd.Flags().StringVar(&config.Address, "address", "", "new `host:port` at which agents and clients reach the member (default: as before)")
 	cmd.Flags().StringVar(&config.RaftAddress, "raft-address", "", "new `host:port` at which other members reach the member (default: as before)")
-	cmd.Flags().StringVar(&config.HTTPListen, "http-listen", "", "`address` to listen on for JSON over HTTP, metrics and health checks (default: none)")
+	cmd.Flags().StringVar(&config.HTTPListen, "http-listen", "", "`address` to listen on for JSON over HTTP, metrics and health checks (default: what the other members had when this one joined)")
 	cmd.Flags().DurationVar(&config.Heartbeat, "heartbeat", 2*time.Second, "`duration` between two reports of an agent; use the same value on all members")
 	cmd.Flags().Uint32Var(&config.MaxSchema, "max-schema", 0, "keep the cluster at or below this schema `number`, so that you can go back to the older version (default: no limit)")
 	addDNSFlags(cmd, &config.DNS)

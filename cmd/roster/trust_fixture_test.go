@@ -39,6 +39,7 @@ type ownMember struct {
 	name, dir, address, raft string
 	// http is the address of the HTTP port, or empty.
 	http      string
+	dns       server.DNSConfig
 	maxSchema uint32
 	member    *server.Member
 	stop      func()
@@ -67,7 +68,7 @@ func (m *ownMember) with(args ...string) []string {
 func (c *ownCluster) start(m *ownMember) {
 	c.t.Helper()
 	var err error
-	if m.member, err = server.New(server.Config{Dir: m.dir, HTTPListen: m.http, MaxSchema: m.maxSchema}); err != nil {
+	if m.member, err = server.New(server.Config{Dir: m.dir, HTTPListen: m.http, DNS: m.dns, MaxSchema: m.maxSchema}); err != nil {
 		c.t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

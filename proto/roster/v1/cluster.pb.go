@@ -347,7 +347,9 @@ type Member struct {
 	// The members that cannot reach its address. Computed for each answer.
 	UnreachedBy []*UnreachedBy `protobuf:"bytes,13,rep,name=unreached_by,json=unreachedBy,proto3" json:"unreached_by,omitempty"`
 	// Describes the member's certificate files; see HeartbeatAck.trust.
-	Trust         uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	Trust uint32 `protobuf:"varint,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	// Null if the member serves neither HTTP nor DNS.
+	Ports         *MemberPorts `protobuf:"bytes,41,opt,name=ports,proto3" json:"ports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -480,6 +482,107 @@ func (x *Member) GetTrust() uint32 {
 	return 0
 }
 
+func (x *Member) GetPorts() *MemberPorts {
+	if x != nil {
+		return x.Ports
+	}
+	return nil
+}
+
+// MemberPorts describes a member's ports for HTTP and DNS, so that a member
+// that joins can serve the same.
+type MemberPorts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Where it listens for HTTP: host:port, or only the port if the host is the
+	// member's own address. Empty without such a port.
+	HttpListen string `protobuf:"bytes,1,opt,name=http_listen,json=httpListen,proto3" json:"http_listen,omitempty"`
+	// The same for DNS.
+	DnsListen string `protobuf:"bytes,2,opt,name=dns_listen,json=dnsListen,proto3" json:"dns_listen,omitempty"`
+	// The addresses and networks that may transfer the zone.
+	DnsAllowTransfer []string `protobuf:"bytes,3,rep,name=dns_allow_transfer,json=dnsAllowTransfer,proto3" json:"dns_allow_transfer,omitempty"`
+	// The name servers that it tells about changes.
+	DnsNotify []string `protobuf:"bytes,4,rep,name=dns_notify,json=dnsNotify,proto3" json:"dns_notify,omitempty"`
+	// The path of its TSIG key. Empty if a transfer needs no key.
+	DnsKeyFile string `protobuf:"bytes,5,opt,name=dns_key_file,json=dnsKeyFile,proto3" json:"dns_key_file,omitempty"`
+	// That file, encrypted like the key of the cluster's own authority. Empty
+	// with an external authority.
+	SealedDnsKey  []byte `protobuf:"bytes,6,opt,name=sealed_dns_key,json=sealedDnsKey,proto3" json:"sealed_dns_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberPorts) Reset() {
+	*x = MemberPorts{}
+	mi := &file_roster_v1_cluster_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberPorts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberPorts) ProtoMessage() {}
+
+func (x *MemberPorts) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_cluster_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberPorts.ProtoReflect.Descriptor instead.
+func (*MemberPorts) Descriptor() ([]byte, []int) {
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *MemberPorts) GetHttpListen() string {
+	if x != nil {
+		return x.HttpListen
+	}
+	return ""
+}
+
+func (x *MemberPorts) GetDnsListen() string {
+	if x != nil {
+		return x.DnsListen
+	}
+	return ""
+}
+
+func (x *MemberPorts) GetDnsAllowTransfer() []string {
+	if x != nil {
+		return x.DnsAllowTransfer
+	}
+	return nil
+}
+
+func (x *MemberPorts) GetDnsNotify() []string {
+	if x != nil {
+		return x.DnsNotify
+	}
+	return nil
+}
+
+func (x *MemberPorts) GetDnsKeyFile() string {
+	if x != nil {
+		return x.DnsKeyFile
+	}
+	return ""
+}
+
+func (x *MemberPorts) GetSealedDnsKey() []byte {
+	if x != nil {
+		return x.SealedDnsKey
+	}
+	return nil
+}
+
 // UnreachedBy names a member that cannot reach another one.
 type UnreachedBy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -493,7 +596,7 @@ type UnreachedBy struct {
 
 func (x *UnreachedBy) Reset() {
 	*x = UnreachedBy{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[2]
+	mi := &file_roster_v1_cluster_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -505,7 +608,7 @@ func (x *UnreachedBy) String() string {
 func (*UnreachedBy) ProtoMessage() {}
 
 func (x *UnreachedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[2]
+	mi := &file_roster_v1_cluster_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -518,7 +621,7 @@ func (x *UnreachedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnreachedBy.ProtoReflect.Descriptor instead.
 func (*UnreachedBy) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UnreachedBy) GetMember() string {
@@ -549,7 +652,7 @@ type StatusTopology struct {
 
 func (x *StatusTopology) Reset() {
 	*x = StatusTopology{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[3]
+	mi := &file_roster_v1_cluster_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -561,7 +664,7 @@ func (x *StatusTopology) String() string {
 func (*StatusTopology) ProtoMessage() {}
 
 func (x *StatusTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[3]
+	mi := &file_roster_v1_cluster_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -574,7 +677,7 @@ func (x *StatusTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusTopology.ProtoReflect.Descriptor instead.
 func (*StatusTopology) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StatusTopology) GetName() string {
@@ -622,7 +725,7 @@ type Survival struct {
 
 func (x *Survival) Reset() {
 	*x = Survival{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[4]
+	mi := &file_roster_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +737,7 @@ func (x *Survival) String() string {
 func (*Survival) ProtoMessage() {}
 
 func (x *Survival) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[4]
+	mi := &file_roster_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +750,7 @@ func (x *Survival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Survival.ProtoReflect.Descriptor instead.
 func (*Survival) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Survival) GetAnyNode() bool {
@@ -729,7 +832,7 @@ type ServiceStatus struct {
 
 func (x *ServiceStatus) Reset() {
 	*x = ServiceStatus{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[5]
+	mi := &file_roster_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -741,7 +844,7 @@ func (x *ServiceStatus) String() string {
 func (*ServiceStatus) ProtoMessage() {}
 
 func (x *ServiceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[5]
+	mi := &file_roster_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -754,7 +857,7 @@ func (x *ServiceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceStatus.ProtoReflect.Descriptor instead.
 func (*ServiceStatus) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ServiceStatus) GetReady() uint32 {
@@ -864,7 +967,7 @@ type NodeStatus struct {
 
 func (x *NodeStatus) Reset() {
 	*x = NodeStatus{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[6]
+	mi := &file_roster_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +979,7 @@ func (x *NodeStatus) String() string {
 func (*NodeStatus) ProtoMessage() {}
 
 func (x *NodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[6]
+	mi := &file_roster_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +992,7 @@ func (x *NodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatus.ProtoReflect.Descriptor instead.
 func (*NodeStatus) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NodeStatus) GetId() string {
@@ -1046,7 +1149,7 @@ type EndpointCounts struct {
 
 func (x *EndpointCounts) Reset() {
 	*x = EndpointCounts{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[7]
+	mi := &file_roster_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1161,7 @@ func (x *EndpointCounts) String() string {
 func (*EndpointCounts) ProtoMessage() {}
 
 func (x *EndpointCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[7]
+	mi := &file_roster_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1174,7 @@ func (x *EndpointCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndpointCounts.ProtoReflect.Descriptor instead.
 func (*EndpointCounts) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EndpointCounts) GetReady() uint32 {
@@ -1126,7 +1229,7 @@ type StatusMember struct {
 
 func (x *StatusMember) Reset() {
 	*x = StatusMember{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[8]
+	mi := &file_roster_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1138,7 +1241,7 @@ func (x *StatusMember) String() string {
 func (*StatusMember) ProtoMessage() {}
 
 func (x *StatusMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[8]
+	mi := &file_roster_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1151,7 +1254,7 @@ func (x *StatusMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusMember.ProtoReflect.Descriptor instead.
 func (*StatusMember) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StatusMember) GetId() string {
@@ -1308,7 +1411,7 @@ type Status struct {
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[9]
+	mi := &file_roster_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1423,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[9]
+	mi := &file_roster_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1436,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Status) GetState() StatusState {
@@ -1624,7 +1727,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	mi := &file_roster_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1739,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[10]
+	mi := &file_roster_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1752,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Finding) GetEffects() []*Reason {
@@ -1711,7 +1814,7 @@ type GetStatusRequest struct {
 
 func (x *GetStatusRequest) Reset() {
 	*x = GetStatusRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[11]
+	mi := &file_roster_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1826,7 @@ func (x *GetStatusRequest) String() string {
 func (*GetStatusRequest) ProtoMessage() {}
 
 func (x *GetStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[11]
+	mi := &file_roster_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1839,7 @@ func (x *GetStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetStatusRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetStatusRequest) GetStale() bool {
@@ -1759,7 +1862,7 @@ type GetStatusResponse struct {
 
 func (x *GetStatusResponse) Reset() {
 	*x = GetStatusResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[12]
+	mi := &file_roster_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1874,7 @@ func (x *GetStatusResponse) String() string {
 func (*GetStatusResponse) ProtoMessage() {}
 
 func (x *GetStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[12]
+	mi := &file_roster_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1887,7 @@ func (x *GetStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetStatusResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetStatusResponse) GetStatus() *Status {
@@ -1815,7 +1918,7 @@ type GetPastStatusRequest struct {
 
 func (x *GetPastStatusRequest) Reset() {
 	*x = GetPastStatusRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[13]
+	mi := &file_roster_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1930,7 @@ func (x *GetPastStatusRequest) String() string {
 func (*GetPastStatusRequest) ProtoMessage() {}
 
 func (x *GetPastStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[13]
+	mi := &file_roster_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1943,7 @@ func (x *GetPastStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetPastStatusRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetPastStatusRequest) GetStale() bool {
@@ -1889,7 +1992,7 @@ type GetPastStatusResponse struct {
 
 func (x *GetPastStatusResponse) Reset() {
 	*x = GetPastStatusResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[14]
+	mi := &file_roster_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +2004,7 @@ func (x *GetPastStatusResponse) String() string {
 func (*GetPastStatusResponse) ProtoMessage() {}
 
 func (x *GetPastStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[14]
+	mi := &file_roster_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +2017,7 @@ func (x *GetPastStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetPastStatusResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetPastStatusResponse) GetStatus() *Status {
@@ -1974,7 +2077,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[15]
+	mi := &file_roster_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2089,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[15]
+	mi := &file_roster_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2102,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListMembersRequest) GetStale() bool {
@@ -2036,7 +2139,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[16]
+	mi := &file_roster_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2151,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[16]
+	mi := &file_roster_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2164,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListMembersResponse) GetMembers() []*Member {
@@ -2097,7 +2200,7 @@ type JoinMemberRequest struct {
 
 func (x *JoinMemberRequest) Reset() {
 	*x = JoinMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[17]
+	mi := &file_roster_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2212,7 @@ func (x *JoinMemberRequest) String() string {
 func (*JoinMemberRequest) ProtoMessage() {}
 
 func (x *JoinMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[17]
+	mi := &file_roster_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2225,7 @@ func (x *JoinMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinMemberRequest.ProtoReflect.Descriptor instead.
 func (*JoinMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinMemberRequest) GetRequestId() string {
@@ -2150,7 +2253,7 @@ type JoinMemberResponse struct {
 
 func (x *JoinMemberResponse) Reset() {
 	*x = JoinMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[18]
+	mi := &file_roster_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2162,7 +2265,7 @@ func (x *JoinMemberResponse) String() string {
 func (*JoinMemberResponse) ProtoMessage() {}
 
 func (x *JoinMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[18]
+	mi := &file_roster_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2175,7 +2278,7 @@ func (x *JoinMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinMemberResponse.ProtoReflect.Descriptor instead.
 func (*JoinMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JoinMemberResponse) GetCluster() *Cluster {
@@ -2203,7 +2306,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[19]
+	mi := &file_roster_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2215,7 +2318,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[19]
+	mi := &file_roster_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2228,7 +2331,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveMemberRequest) GetRequestId() string {
@@ -2255,7 +2358,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[20]
+	mi := &file_roster_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2370,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[20]
+	mi := &file_roster_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2383,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveMemberResponse) GetIndex() uint64 {
@@ -2301,7 +2404,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[21]
+	mi := &file_roster_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2313,7 +2416,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[21]
+	mi := &file_roster_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2326,7 +2429,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -2347,7 +2450,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[22]
+	mi := &file_roster_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2462,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[22]
+	mi := &file_roster_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2475,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferLeadershipResponse) GetLeader() string {
@@ -2391,7 +2494,7 @@ type SnapshotMemberRequest struct {
 
 func (x *SnapshotMemberRequest) Reset() {
 	*x = SnapshotMemberRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[23]
+	mi := &file_roster_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2403,7 +2506,7 @@ func (x *SnapshotMemberRequest) String() string {
 func (*SnapshotMemberRequest) ProtoMessage() {}
 
 func (x *SnapshotMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[23]
+	mi := &file_roster_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2416,7 +2519,7 @@ func (x *SnapshotMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMemberRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotMemberRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 // The snapshot that was written.
@@ -2430,7 +2533,7 @@ type SnapshotMemberResponse struct {
 
 func (x *SnapshotMemberResponse) Reset() {
 	*x = SnapshotMemberResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[24]
+	mi := &file_roster_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2442,7 +2545,7 @@ func (x *SnapshotMemberResponse) String() string {
 func (*SnapshotMemberResponse) ProtoMessage() {}
 
 func (x *SnapshotMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[24]
+	mi := &file_roster_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2455,7 +2558,7 @@ func (x *SnapshotMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMemberResponse.ProtoReflect.Descriptor instead.
 func (*SnapshotMemberResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SnapshotMemberResponse) GetIndex() uint64 {
@@ -2482,7 +2585,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[25]
+	mi := &file_roster_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2494,7 +2597,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[25]
+	mi := &file_roster_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2507,7 +2610,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -2529,7 +2632,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_roster_v1_cluster_proto_msgTypes[26]
+	mi := &file_roster_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2644,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_cluster_proto_msgTypes[26]
+	mi := &file_roster_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2657,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_roster_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -2585,7 +2688,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"createTime\x12\"\n" +
 	"\rround_trip_ms\x18\x06 \x01(\rR\vroundTripMs\x12\x16\n" +
 	"\x06schema\x18\a \x01(\rR\x06schema\x12'\n" +
-	"\x0fno_certificates\x18\b \x01(\bR\x0enoCertificates\"\xc5\x03\n" +
+	"\x0fno_certificates\x18\b \x01(\bR\x0enoCertificates\"\xf3\x03\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -2602,7 +2705,19 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x0fsilent_duration\x18\v \x01(\v2\x19.google.protobuf.DurationR\x0esilentDuration\x12\x1a\n" +
 	"\bdiverged\x18\f \x01(\bR\bdiverged\x129\n" +
 	"\funreached_by\x18\r \x03(\v2\x16.roster.v1.UnreachedByR\vunreachedBy\x12\x14\n" +
-	"\x05trust\x18( \x01(\rR\x05trust\"\\\n" +
+	"\x05trust\x18( \x01(\rR\x05trust\x12,\n" +
+	"\x05ports\x18) \x01(\v2\x16.roster.v1.MemberPortsR\x05ports\"\xe2\x01\n" +
+	"\vMemberPorts\x12\x1f\n" +
+	"\vhttp_listen\x18\x01 \x01(\tR\n" +
+	"httpListen\x12\x1d\n" +
+	"\n" +
+	"dns_listen\x18\x02 \x01(\tR\tdnsListen\x12,\n" +
+	"\x12dns_allow_transfer\x18\x03 \x03(\tR\x10dnsAllowTransfer\x12\x1d\n" +
+	"\n" +
+	"dns_notify\x18\x04 \x03(\tR\tdnsNotify\x12 \n" +
+	"\fdns_key_file\x18\x05 \x01(\tR\n" +
+	"dnsKeyFile\x12$\n" +
+	"\x0esealed_dns_key\x18\x06 \x01(\fR\fsealedDnsKey\"\\\n" +
 	"\vUnreachedBy\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x125\n" +
 	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\"V\n" +
@@ -2828,142 +2943,144 @@ func file_roster_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_roster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_roster_v1_cluster_proto_goTypes = []any{
 	(TimingProfile)(0),                 // 0: roster.v1.TimingProfile
 	(MemberState)(0),                   // 1: roster.v1.MemberState
 	(StatusState)(0),                   // 2: roster.v1.StatusState
 	(*Cluster)(nil),                    // 3: roster.v1.Cluster
 	(*Member)(nil),                     // 4: roster.v1.Member
-	(*UnreachedBy)(nil),                // 5: roster.v1.UnreachedBy
-	(*StatusTopology)(nil),             // 6: roster.v1.StatusTopology
-	(*Survival)(nil),                   // 7: roster.v1.Survival
-	(*ServiceStatus)(nil),              // 8: roster.v1.ServiceStatus
-	(*NodeStatus)(nil),                 // 9: roster.v1.NodeStatus
-	(*EndpointCounts)(nil),             // 10: roster.v1.EndpointCounts
-	(*StatusMember)(nil),               // 11: roster.v1.StatusMember
-	(*Status)(nil),                     // 12: roster.v1.Status
-	(*Finding)(nil),                    // 13: roster.v1.Finding
-	(*GetStatusRequest)(nil),           // 14: roster.v1.GetStatusRequest
-	(*GetStatusResponse)(nil),          // 15: roster.v1.GetStatusResponse
-	(*GetPastStatusRequest)(nil),       // 16: roster.v1.GetPastStatusRequest
-	(*GetPastStatusResponse)(nil),      // 17: roster.v1.GetPastStatusResponse
-	(*ListMembersRequest)(nil),         // 18: roster.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 19: roster.v1.ListMembersResponse
-	(*JoinMemberRequest)(nil),          // 20: roster.v1.JoinMemberRequest
-	(*JoinMemberResponse)(nil),         // 21: roster.v1.JoinMemberResponse
-	(*RemoveMemberRequest)(nil),        // 22: roster.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 23: roster.v1.RemoveMemberResponse
-	(*TransferLeadershipRequest)(nil),  // 24: roster.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 25: roster.v1.TransferLeadershipResponse
-	(*SnapshotMemberRequest)(nil),      // 26: roster.v1.SnapshotMemberRequest
-	(*SnapshotMemberResponse)(nil),     // 27: roster.v1.SnapshotMemberResponse
-	(*SaveSnapshotRequest)(nil),        // 28: roster.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 29: roster.v1.SaveSnapshotResponse
-	nil,                                // 30: roster.v1.Status.ServicesEntry
-	(*timestamppb.Timestamp)(nil),      // 31: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 32: google.protobuf.Duration
-	(*Reason)(nil),                     // 33: roster.v1.Reason
-	(NodeState)(0),                     // 34: roster.v1.NodeState
-	(AgentMode)(0),                     // 35: roster.v1.AgentMode
-	(*ServiceHealth)(nil),              // 36: roster.v1.ServiceHealth
-	(*Shortage)(nil),                   // 37: roster.v1.Shortage
-	(*SafeMode)(nil),                   // 38: roster.v1.SafeMode
-	(*Freeze)(nil),                     // 39: roster.v1.Freeze
-	(*ProposedPlan)(nil),               // 40: roster.v1.ProposedPlan
-	(*Rollout)(nil),                    // 41: roster.v1.Rollout
-	(*PoolSize)(nil),                   // 42: roster.v1.PoolSize
-	(*ExpiringCertificate)(nil),        // 43: roster.v1.ExpiringCertificate
-	(*Maintenance)(nil),                // 44: roster.v1.Maintenance
-	(*Spare)(nil),                      // 45: roster.v1.Spare
-	(*VerifierStatus)(nil),             // 46: roster.v1.VerifierStatus
-	(*Balancer)(nil),                   // 47: roster.v1.Balancer
-	(*Problem)(nil),                    // 48: roster.v1.Problem
-	(Severity)(0),                      // 49: roster.v1.Severity
-	(*Subject)(nil),                    // 50: roster.v1.Subject
-	(*Event)(nil),                      // 51: roster.v1.Event
+	(*MemberPorts)(nil),                // 5: roster.v1.MemberPorts
+	(*UnreachedBy)(nil),                // 6: roster.v1.UnreachedBy
+	(*StatusTopology)(nil),             // 7: roster.v1.StatusTopology
+	(*Survival)(nil),                   // 8: roster.v1.Survival
+	(*ServiceStatus)(nil),              // 9: roster.v1.ServiceStatus
+	(*NodeStatus)(nil),                 // 10: roster.v1.NodeStatus
+	(*EndpointCounts)(nil),             // 11: roster.v1.EndpointCounts
+	(*StatusMember)(nil),               // 12: roster.v1.StatusMember
+	(*Status)(nil),                     // 13: roster.v1.Status
+	(*Finding)(nil),                    // 14: roster.v1.Finding
+	(*GetStatusRequest)(nil),           // 15: roster.v1.GetStatusRequest
+	(*GetStatusResponse)(nil),          // 16: roster.v1.GetStatusResponse
+	(*GetPastStatusRequest)(nil),       // 17: roster.v1.GetPastStatusRequest
+	(*GetPastStatusResponse)(nil),      // 18: roster.v1.GetPastStatusResponse
+	(*ListMembersRequest)(nil),         // 19: roster.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),        // 20: roster.v1.ListMembersResponse
+	(*JoinMemberRequest)(nil),          // 21: roster.v1.JoinMemberRequest
+	(*JoinMemberResponse)(nil),         // 22: roster.v1.JoinMemberResponse
+	(*RemoveMemberRequest)(nil),        // 23: roster.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),       // 24: roster.v1.RemoveMemberResponse
+	(*TransferLeadershipRequest)(nil),  // 25: roster.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 26: roster.v1.TransferLeadershipResponse
+	(*SnapshotMemberRequest)(nil),      // 27: roster.v1.SnapshotMemberRequest
+	(*SnapshotMemberResponse)(nil),     // 28: roster.v1.SnapshotMemberResponse
+	(*SaveSnapshotRequest)(nil),        // 29: roster.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 30: roster.v1.SaveSnapshotResponse
+	nil,                                // 31: roster.v1.Status.ServicesEntry
+	(*timestamppb.Timestamp)(nil),      // 32: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 33: google.protobuf.Duration
+	(*Reason)(nil),                     // 34: roster.v1.Reason
+	(NodeState)(0),                     // 35: roster.v1.NodeState
+	(AgentMode)(0),                     // 36: roster.v1.AgentMode
+	(*ServiceHealth)(nil),              // 37: roster.v1.ServiceHealth
+	(*Shortage)(nil),                   // 38: roster.v1.Shortage
+	(*SafeMode)(nil),                   // 39: roster.v1.SafeMode
+	(*Freeze)(nil),                     // 40: roster.v1.Freeze
+	(*ProposedPlan)(nil),               // 41: roster.v1.ProposedPlan
+	(*Rollout)(nil),                    // 42: roster.v1.Rollout
+	(*PoolSize)(nil),                   // 43: roster.v1.PoolSize
+	(*ExpiringCertificate)(nil),        // 44: roster.v1.ExpiringCertificate
+	(*Maintenance)(nil),                // 45: roster.v1.Maintenance
+	(*Spare)(nil),                      // 46: roster.v1.Spare
+	(*VerifierStatus)(nil),             // 47: roster.v1.VerifierStatus
+	(*Balancer)(nil),                   // 48: roster.v1.Balancer
+	(*Problem)(nil),                    // 49: roster.v1.Problem
+	(Severity)(0),                      // 50: roster.v1.Severity
+	(*Subject)(nil),                    // 51: roster.v1.Subject
+	(*Event)(nil),                      // 52: roster.v1.Event
 }
 var file_roster_v1_cluster_proto_depIdxs = []int32{
 	0,  // 0: roster.v1.Cluster.profile:type_name -> roster.v1.TimingProfile
-	31, // 1: roster.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
+	32, // 1: roster.v1.Cluster.create_time:type_name -> google.protobuf.Timestamp
 	1,  // 2: roster.v1.Member.state:type_name -> roster.v1.MemberState
-	32, // 3: roster.v1.Member.silent_duration:type_name -> google.protobuf.Duration
-	5,  // 4: roster.v1.Member.unreached_by:type_name -> roster.v1.UnreachedBy
-	32, // 5: roster.v1.UnreachedBy.duration:type_name -> google.protobuf.Duration
-	33, // 6: roster.v1.Survival.fatal:type_name -> roster.v1.Reason
-	33, // 7: roster.v1.Survival.unkept:type_name -> roster.v1.Reason
-	31, // 8: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
-	34, // 9: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
-	35, // 10: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
-	36, // 11: roster.v1.NodeStatus.health:type_name -> roster.v1.ServiceHealth
-	1,  // 12: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
-	32, // 13: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
-	5,  // 14: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
-	2,  // 15: roster.v1.Status.state:type_name -> roster.v1.StatusState
-	6,  // 16: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
-	30, // 17: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
-	9,  // 18: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
-	10, // 19: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
-	11, // 20: roster.v1.Status.members:type_name -> roster.v1.StatusMember
-	33, // 21: roster.v1.Status.sentences:type_name -> roster.v1.Reason
-	37, // 22: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
-	0,  // 23: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
-	32, // 24: roster.v1.Status.age:type_name -> google.protobuf.Duration
-	31, // 25: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
-	38, // 26: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
-	39, // 27: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
-	40, // 28: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
-	41, // 29: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
-	7,  // 30: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	42, // 31: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
-	43, // 32: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	44, // 33: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
-	13, // 34: roster.v1.Status.findings:type_name -> roster.v1.Finding
-	45, // 35: roster.v1.Status.spares:type_name -> roster.v1.Spare
-	46, // 36: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
-	47, // 37: roster.v1.Status.balancers:type_name -> roster.v1.Balancer
-	48, // 38: roster.v1.Status.problems:type_name -> roster.v1.Problem
-	33, // 39: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	33, // 40: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	33, // 41: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	33, // 42: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	49, // 43: roster.v1.Finding.severity:type_name -> roster.v1.Severity
-	50, // 44: roster.v1.Finding.subject:type_name -> roster.v1.Subject
-	12, // 45: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	31, // 46: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	31, // 47: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	12, // 48: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	31, // 49: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	31, // 50: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	31, // 51: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	31, // 52: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	51, // 53: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 54: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 55: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 56: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 57: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	8,  // 58: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	14, // 59: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	16, // 60: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	18, // 61: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	20, // 62: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	22, // 63: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	24, // 64: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	26, // 65: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	28, // 66: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	15, // 67: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	17, // 68: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	19, // 69: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	21, // 70: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	23, // 71: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	25, // 72: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	27, // 73: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	29, // 74: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	67, // [67:75] is the sub-list for method output_type
-	59, // [59:67] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	33, // 3: roster.v1.Member.silent_duration:type_name -> google.protobuf.Duration
+	6,  // 4: roster.v1.Member.unreached_by:type_name -> roster.v1.UnreachedBy
+	5,  // 5: roster.v1.Member.ports:type_name -> roster.v1.MemberPorts
+	33, // 6: roster.v1.UnreachedBy.duration:type_name -> google.protobuf.Duration
+	34, // 7: roster.v1.Survival.fatal:type_name -> roster.v1.Reason
+	34, // 8: roster.v1.Survival.unkept:type_name -> roster.v1.Reason
+	32, // 9: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
+	35, // 10: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
+	36, // 11: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
+	37, // 12: roster.v1.NodeStatus.health:type_name -> roster.v1.ServiceHealth
+	1,  // 13: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
+	33, // 14: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
+	6,  // 15: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
+	2,  // 16: roster.v1.Status.state:type_name -> roster.v1.StatusState
+	7,  // 17: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
+	31, // 18: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
+	10, // 19: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
+	11, // 20: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
+	12, // 21: roster.v1.Status.members:type_name -> roster.v1.StatusMember
+	34, // 22: roster.v1.Status.sentences:type_name -> roster.v1.Reason
+	38, // 23: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
+	0,  // 24: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
+	33, // 25: roster.v1.Status.age:type_name -> google.protobuf.Duration
+	32, // 26: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
+	39, // 27: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
+	40, // 28: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
+	41, // 29: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
+	42, // 30: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
+	8,  // 31: roster.v1.Status.survival:type_name -> roster.v1.Survival
+	43, // 32: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	44, // 33: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	45, // 34: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	14, // 35: roster.v1.Status.findings:type_name -> roster.v1.Finding
+	46, // 36: roster.v1.Status.spares:type_name -> roster.v1.Spare
+	47, // 37: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
+	48, // 38: roster.v1.Status.balancers:type_name -> roster.v1.Balancer
+	49, // 39: roster.v1.Status.problems:type_name -> roster.v1.Problem
+	34, // 40: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	34, // 41: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	34, // 42: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	34, // 43: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	50, // 44: roster.v1.Finding.severity:type_name -> roster.v1.Severity
+	51, // 45: roster.v1.Finding.subject:type_name -> roster.v1.Subject
+	13, // 46: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	32, // 47: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	32, // 48: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	13, // 49: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	32, // 50: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	32, // 51: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	32, // 52: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	32, // 53: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	52, // 54: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 55: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 56: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 57: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 58: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	9,  // 59: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	15, // 60: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	17, // 61: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	19, // 62: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	21, // 63: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	23, // 64: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	25, // 65: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	27, // 66: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	29, // 67: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	16, // 68: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	18, // 69: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	20, // 70: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	22, // 71: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	24, // 72: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	26, // 73: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	28, // 74: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	30, // 75: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	68, // [68:76] is the sub-list for method output_type
+	60, // [60:68] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }
@@ -2984,15 +3101,15 @@ func file_roster_v1_cluster_proto_init() {
 	file_roster_v1_rollout_proto_init()
 	file_roster_v1_scale_proto_init()
 	file_roster_v1_verify_proto_init()
-	file_roster_v1_cluster_proto_msgTypes[5].OneofWrappers = []any{}
-	file_roster_v1_cluster_proto_msgTypes[9].OneofWrappers = []any{}
+	file_roster_v1_cluster_proto_msgTypes[6].OneofWrappers = []any{}
+	file_roster_v1_cluster_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_cluster_proto_rawDesc), len(file_roster_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

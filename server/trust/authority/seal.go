@@ -87,6 +87,35 @@ func unseal(a *storev1.Authority, unsealKey []byte) (*identity.Authority, error)
 	return identity.ParseAuthority(a.GetCertificate(), key)
 }
 
+// secretLabel keeps a sealed secret apart from the key of an authority.
+const secretLabel = "secret of the members"
+
+// SealSecret encrypts a secret so that only members can read it. dir is the data folder of a member.
+func SealSecret(dir string, secret []byte) ([]byte, error) {
+	box, err := boxIn(dir)
+	if err != nil {
+		return nil, err
+	}
+	return box.Seal(nil, nil, secret, []byte(secretLabel)), nil
+}
+
+// UnsealSecret returns the secret that SealSecret has encrypted on any member of the cluster.
+func UnsealSecret(dir string, sealed []byte) ([]byte, error) {
+	box, err := boxIn(dir)
+	if err != nil {
+		return nil, err
+	}
+	return box.Open(nil, nil, sealed, []byte(secretLabel))
+}
+
+func boxIn(dir string) (cipher.AEAD, error) {
+	key, err := readUnsealKey(dir)
+	if err != nil {
+		return nil, err
+	}
+	return boxOf(key)
+}
+
 // boxOf returns an AES-256-GCM cipher that prepends a random nonce to each ciphertext.
 func boxOf(key []byte) (cipher.AEAD, error) {
 	block, err := aes.NewCipher(key)

@@ -213,6 +213,7 @@ class Member(google.protobuf.message.Message):
     DIVERGED_FIELD_NUMBER: builtins.int
     UNREACHED_BY_FIELD_NUMBER: builtins.int
     TRUST_FIELD_NUMBER: builtins.int
+    PORTS_FIELD_NUMBER: builtins.int
     id: typing.Text
     """A random id, created once."""
 
@@ -255,6 +256,10 @@ class Member(google.protobuf.message.Message):
     trust: builtins.int
     """Describes the member's certificate files; see HeartbeatAck.trust."""
 
+    @property
+    def ports(self) -> global___MemberPorts:
+        """Null if the member serves neither HTTP nor DNS."""
+        pass
     def __init__(self,
         *,
         id: typing.Text = ...,
@@ -271,10 +276,58 @@ class Member(google.protobuf.message.Message):
         diverged: builtins.bool = ...,
         unreached_by: typing.Optional[typing.Iterable[global___UnreachedBy]] = ...,
         trust: builtins.int = ...,
+        ports: typing.Optional[global___MemberPorts] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["silent_duration",b"silent_duration"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","diverged",b"diverged","id",b"id","index",b"index","leader",b"leader","max_schema",b"max_schema","name",b"name","raft_address",b"raft_address","silent_duration",b"silent_duration","state",b"state","trust",b"trust","unreached_by",b"unreached_by","version",b"version","voter",b"voter"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["ports",b"ports","silent_duration",b"silent_duration"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["address",b"address","diverged",b"diverged","id",b"id","index",b"index","leader",b"leader","max_schema",b"max_schema","name",b"name","ports",b"ports","raft_address",b"raft_address","silent_duration",b"silent_duration","state",b"state","trust",b"trust","unreached_by",b"unreached_by","version",b"version","voter",b"voter"]) -> None: ...
 global___Member = Member
+
+class MemberPorts(google.protobuf.message.Message):
+    """MemberPorts describes a member's ports for HTTP and DNS, so that a member
+    that joins can serve the same.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    HTTP_LISTEN_FIELD_NUMBER: builtins.int
+    DNS_LISTEN_FIELD_NUMBER: builtins.int
+    DNS_ALLOW_TRANSFER_FIELD_NUMBER: builtins.int
+    DNS_NOTIFY_FIELD_NUMBER: builtins.int
+    DNS_KEY_FILE_FIELD_NUMBER: builtins.int
+    SEALED_DNS_KEY_FIELD_NUMBER: builtins.int
+    http_listen: typing.Text
+    """Where it listens for HTTP: host:port, or only the port if the host is the
+    member's own address. Empty without such a port.
+    """
+
+    dns_listen: typing.Text
+    """The same for DNS."""
+
+    @property
+    def dns_allow_transfer(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The addresses and networks that may transfer the zone."""
+        pass
+    @property
+    def dns_notify(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The name servers that it tells about changes."""
+        pass
+    dns_key_file: typing.Text
+    """The path of its TSIG key. Empty if a transfer needs no key."""
+
+    sealed_dns_key: builtins.bytes
+    """That file, encrypted like the key of the cluster's own authority. Empty
+    with an external authority.
+    """
+
+    def __init__(self,
+        *,
+        http_listen: typing.Text = ...,
+        dns_listen: typing.Text = ...,
+        dns_allow_transfer: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        dns_notify: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        dns_key_file: typing.Text = ...,
+        sealed_dns_key: builtins.bytes = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["dns_allow_transfer",b"dns_allow_transfer","dns_key_file",b"dns_key_file","dns_listen",b"dns_listen","dns_notify",b"dns_notify","http_listen",b"http_listen","sealed_dns_key",b"sealed_dns_key"]) -> None: ...
+global___MemberPorts = MemberPorts
 
 class UnreachedBy(google.protobuf.message.Message):
     """UnreachedBy names a member that cannot reach another one."""
