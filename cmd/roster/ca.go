@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 
 	"github.com/spf13/cobra"
@@ -24,11 +25,21 @@ users. "roster init" creates it. To revoke a certificate, or to use an external 
 
 func newCAStatus(sh *shell) *cobra.Command {
 	request := &v1.GetAuthorityRequest{}
+	var renew bool
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the certificate authority, and the progress of its replacement",
+		Long: `Show the certificate authority, and the progress of its replacement.
+
+With --renew, the command keeps running. It renews your certificate when that is due, and when
+the authority is replaced. This is for programs that only read the files, such as Prometheus.
+The unit roster-renew@ACCOUNT runs it for the files in /etc/roster/ACCOUNT/roster.`,
 	}
+	cmd.Flags().BoolVar(&renew, "renew", false, "keep running, and keep your certificate valid")
 	return sh.readCommand(cmd, &request.Stale, func(ctx context.Context, link *connect.Link, _ []string) error {
+		if renew {
+			return sh.connect.KeepRenewed(ctx, slog.New(slog.NewTextHandler(sh.err, nil)))
+		}
 		response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).GetAuthority, request)
 		return show(sh, response, err, view.Authority, response)
 	})

@@ -17,6 +17,8 @@ fi
 [ -d /run/systemd/system ] || exit 0
 systemctl disable --now roster-server.service roster-agent.service roster-render.service roster-verify.service roster-gate.service
 set +e # nothing below may prevent the removal
+systemctl stop 'roster-renew@*.service'
+systemctl disable roster-renew@.service
 
 # No agent will restart a daemon, so its unit must, also if `roster agent give-back` fails below.
 rm -f /etc/systemd/system/*.service.d/zz-roster-taken-over.conf
