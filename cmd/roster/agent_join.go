@@ -11,6 +11,8 @@ import (
 	"roster/agent"
 	"roster/client"
 	"roster/client/identity"
+	"roster/proto/reasons"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 // agentJoin has the flags of `agent join`.
@@ -20,7 +22,12 @@ type agentJoin struct {
 	flags    discoverFlags
 	start    agentStartFlags
 	takeover takeoverFlags
+	// repeatable means that it is no error if this host has joined, and its agent runs.
+	repeatable bool
 }
+
+// tokenSource returns the token. A join calls it once, after its own checks and questions.
+type tokenSource func() (identity.Token, error)
 
 func newAgentJoin(sh *shell) *cobra.Command {
 	j := &agentJoin{sh: sh}
@@ -57,49 +64,58 @@ services continue to run.`,
 		Example: "  roster agent join - --config /etc/roster/agent.yaml",
 		Args:    arguments(1, 1),
 	}
-	addAgentConfigFlag(cmd, &j.path)
-	j.flags.addTo(cmd)
-	j.start.addTo(cmd)
-	j.takeover.addTo(cmd)
+	j.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := sh.parseToken(cmd.Context(), args[0], identity.Agent)
 		if err != nil {
 			return err
 		}
-		return j.run(cmd.Context(), token)
+		result, err := j.run(cmd.Context(), func() (identity.Token, error) { return token, nil })
+		if err != nil {
+			return err
+		}
+		return sh.printData(result)
 	}
 	return cmd
 }
 
-func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
+func (j *agentJoin) addTo(cmd *cobra.Command) {
+	addAgentConfigFlag(cmd, &j.path)
+	j.flags.addTo(cmd)
+	j.start.addTo(cmd)
+	j.takeover.addTo(cmd)
+}
+
+func (j *agentJoin) run(ctx context.Context, token tokenSource) (*filev1.WrittenFiles, error) {
 	if j.takeover.TakeOver && j.start.wanted {
 		j.start.act = true
 	}
 	if err := j.start.check(ctx, j.path); err != nil {
-		return err
+		return nil, err
 	}
 	var made newFiles
 	place, plan, err := j.join(ctx, token, &made)
 	if err != nil {
 		made.remove()
-		return err
+		return nil, err
 	}
 	for _, path := range made.files {
 		j.sh.printLine("%s was written.", path)
 	}
-	j.sh.printLine("Node %s has a certificate of cluster %s.", place.Node, token.Cluster)
+	who, _ := identity.In(place.Dir).Identity() // the join has written or read it
+	j.sh.printLine("Node %s has a certificate of cluster %s.", place.Node, who.Cluster)
 	if !j.takeover.given() && len(made.files) > 0 {
 		agent.NoteRunningServer(ctx, j.path)
 	}
 	if err := runSetup(ctx, j.sh, plan); err != nil {
-		return err
+		return nil, err
 	}
 	if err := j.offerHeader(ctx); err != nil {
-		return err
+		return nil, err
 	}
 	if j.start.wanted {
 		if err := startAgent(ctx, j.sh, j.start.act); err != nil {
-			return err
+			return nil, err
 		}
 		printImportStep(j.sh)
 	} else {
@@ -107,11 +123,11 @@ func (j *agentJoin) run(ctx context.Context, token identity.Token) error {
 	}
 	result := writtenCertificate(identity.In(place.Dir))
 	result.Files = append(result.Files, made.files...)
-	return j.sh.printData(result)
+	return result, nil
 }
 
 // join writes a missing config, lets the operator confirm further changes, and gets the certificate.
-func (j *agentJoin) join(ctx context.Context, token identity.Token, made *newFiles) (place agent.Place, plan agent.SetupPlan, err error) {
+func (j *agentJoin) join(ctx context.Context, source tokenSource, made *newFiles) (place agent.Place, plan agent.SetupPlan, err error) {
 	if err := j.ensureConfig(ctx, made); err != nil {
 		return place, plan, err
 	}
@@ -121,10 +137,18 @@ func (j *agentJoin) join(ctx context.Context, token identity.Token, made *newFil
 	if place, err = agent.ReadPlace(j.path); err != nil {
 		return place, plan, err
 	}
+	token, err := source()
+	if err != nil {
+		return place, plan, err
+	}
 	if j.takeover.given() && hasJoined(place, token) {
 		return place, plan, nil
 	}
-	return place, plan, joinAgent(ctx, j.sh, token, place)
+	err = joinAgent(ctx, j.sh, token, place)
+	if j.repeatable && client.Reason(err) == reasons.NodeInUse && hasJoined(place, token) {
+		return place, plan, nil
+	}
+	return place, plan, err
 }
 
 // hasJoined reports whether a node has a valid certificate from an authority that the token names.

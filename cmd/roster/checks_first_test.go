@@ -76,7 +76,7 @@ func TestAJoinThatCannotSucceedKeepsTheToken(t *testing.T) {
 	for what, flags := range map[string][]string{
 		"the name of another member":    {"--name", "m1"},
 		"the address of another member": {"--address", c.first.address},
-		"an address without a port":     {"--raft-address", "127.0.0.1"},
+		"an address with a wrong port":  {"--raft-address", "127.0.0.1:raft"},
 		"an unknown member to replace":  {"--replace", "m7"},
 		"a folder that cannot be made":  {"--data", filepath.Join(file, "data")},
 		"a folder with leftovers":       {"--data", unfinished},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/internal/thishost"
 	"roster/proto/hostport"
+	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
 	"roster/server/trust/authority"
 )
@@ -28,12 +30,16 @@ type memberFlags struct {
 	start bool
 }
 
-func (p *memberFlags) addTo(cmd *cobra.Command) {
+func (p *memberFlags) addDataTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.dir, "data", defaultData, "`folder` for the member's data")
+	must(cmd.MarkFlagDirname("data"))
+}
+
+func (p *memberFlags) addTo(cmd *cobra.Command) {
+	p.addDataTo(cmd)
 	cmd.Flags().StringVar(&p.name, "name", "", "`name` of the member")
 	cmd.Flags().StringVar(&p.address, "address", connect.DefaultMember, "`host:port` at which agents and clients reach the member")
 	cmd.Flags().StringVar(&p.raftAddress, "raft-address", "127.0.0.1:7400", "`host:port` at which other members reach the member")
-	must(cmd.MarkFlagDirname("data"))
 }
 
 // validate returns all mistakes at once.
@@ -102,14 +108,20 @@ func checkKeyIsPrivate(member identity.Files) error {
 	return nil
 }
 
+// initFlags has the flags of `roster init`.
+type initFlags struct {
+	place    memberFlags
+	agent    memberAgent
+	cluster  string
+	timing   timingFlags
+	without  bool
+	validity time.Duration
+}
+
 func newInit(sh *shell) *cobra.Command {
-	var place memberFlags
-	var cluster string
-	var timing timingFlags
-	var without bool
-	var validity time.Duration
+	var f initFlags
 	cmd := &cobra.Command{
-		Use:   "init --cluster NAME --name NAME",
+		Use:   "init --cluster NAME",
 		Short: "Create a new cluster with its first member",
 		Long: `Create a new cluster with its first member. Run this command only once for each cluster, on the
 host of the first member. It does these steps:
@@ -123,71 +135,96 @@ host of the first member. It does these steps:
 Without --start, start the member yourself with "roster server". To add more members, run
 "roster join" on their hosts.
 
+` + addressHelp + `
+
+` + agentHelp + `
+
 The command skips step 2 if you give the files of an external authority, with --ca, --cert and
---key. It also does that with --no-certificates, which works only with loopback addresses.
+--key. It also does that with --no-certificates, whose member listens only on loopback.
 
 --profile says how long the members wait for each other. All members use the same profile:
 
     lan      the members are in one region
     wan      the members are in several regions; also set --round-trip
     relaxed  the members' hosts are often overloaded`,
-		Example: `  roster init --data /var/lib/roster/member --cluster example-mail --name m1 \
-    --address m1.example.net:7401 --raft-address m1.example.net:7400`,
+		Example: `  roster init --cluster mail --start --agent
+  roster init --cluster mail --name m1 --address m1.example.net`,
 	}
-	place.addTo(cmd)
-	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, wait until it leads, and print the commands for other hosts")
-	cmd.Flags().StringVar(&cluster, "cluster", "", "`name` of the cluster")
+	f.place.addOptionalTo(cmd)
+	cmd.Flags().BoolVar(&f.place.start, "start", false, "enable and start the member's unit, wait until it leads, and print the commands for other hosts")
+	cmd.Flags().StringVar(&f.cluster, "cluster", "", "`name` of the cluster")
 	cmd.Flags().Bool("own-authority", false, "create the cluster's own certificate authority; this is the default")
-	cmd.Flags().BoolVar(&without, "no-certificates", false, "use no certificates, for a trial; every account on this host is then an admin")
+	cmd.Flags().BoolVar(&f.without, "no-certificates", false, "use no certificates, for a trial; every account on this host is then an admin")
 	exclude(cmd, "no-certificates", "own-authority")
 	exclude(cmd, "no-certificates", "start")
-	cmd.Flags().DurationVar(&validity, "certificate-validity", authority.Validity, "certificates are valid for this `duration`; Roster renews them after two thirds of that time")
-	timing.addTo(cmd, "lan", "timing `profile`: lan, wan or relaxed")
+	cmd.Flags().DurationVar(&f.validity, "certificate-validity", authority.Validity, "certificates are valid for this `duration`; Roster renews them after two thirds of that time")
+	f.timing.addTo(cmd, "lan", "timing `profile`: lan, wan or relaxed")
+	f.agent.addTo(cmd, sh)
 
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		profile, err := timing.parse(cmd)
-		named := identity.ValidateCluster(cluster)
-		if cluster == "" {
+		profile, err := f.timing.parse(cmd)
+		named := identity.ValidateCluster(f.cluster)
+		if f.cluster == "" {
 			named = exit.Usagef("the cluster has no name: give it one with --cluster")
 		}
-		if err := errors.Join(named, place.validate(), sh.connect.Validate(), err); err != nil {
+		chosen := f.place.address != "" || f.place.raftAddress != ""
+		placed := f.place.fillFromHost(cmd.Context(), nil, f.without)
+		if placed == nil {
+			placed = f.place.validate()
+		}
+		if err := errors.Join(named, placed, f.agent.check(f.place), sh.connect.Validate(), err); err != nil {
 			return err
 		}
-		if err := place.checkStart(cmd.Context(), sh); err != nil {
+		if err := cmp.Or(f.place.checkUnit(cmd.Context(), sh), f.place.checkPorts()); err != nil {
 			return err
 		}
-		certificates, err := place.firstCertificates(cluster, validity, sh.connect.Files, without)
+		if f.place.start {
+			return f.createAndStart(cmd.Context(), sh, profile, chosen)
+		}
+		made, err := f.create(sh, profile)
 		if err != nil {
 			return err
 		}
-		made, err := raftnode.InitWith(place.dir, raftnode.InitOptions{
-			ClusterName: cluster, MemberName: place.name, RaftAddress: place.raftAddress, Address: place.address,
-			Profile: profile, RoundTripMS: timing.roundTrip,
-		}, certificates)
-		if err == nil {
-			err = keepOwner(place.dir)
-		}
-		if err != nil {
-			return fmt.Errorf("init: %w", err)
-		}
-		sh.printLine("Cluster %s (%s) has its first member, %s (%s).\n", made.ClusterName, made.ClusterID, made.Name, made.ID)
-		sh.noteLoopback(place.address, place.raftAddress)
-		if place.start {
-			return startFirst(cmd.Context(), sh, place, made)
-		}
-		if err := sh.printData(memberFolder(place.dir, made)); err != nil {
-			return err
-		}
-		if certificates.Write != nil {
-			return sh.printOwnSteps(place.dir, made, place.local())
-		}
-		given := serverFlags(sh.connect.Files, made.Name)
-		sh.printLine("Start it:            %s", startCommand(place.dir, given))
-		if given != "" {
-			given = " --ca " + sh.connect.Files.CA + " --cert member-NAME.pem --key member-NAME-key.pem"
-		}
-		sh.printLine("Let others join it:  roster join --member %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT%s", made.Address, given)
-		return nil
+		return f.printSteps(sh, made)
 	}
 	return cmd
+}
+
+// create writes the data folder of the first member.
+func (f *initFlags) create(sh *shell, profile v1.TimingProfile) (made raftnode.Identity, _ error) {
+	place := f.place
+	certificates, err := place.firstCertificates(f.cluster, f.validity, sh.connect.Files, f.without)
+	if err != nil {
+		return made, err
+	}
+	made, err = raftnode.InitWith(place.dir, raftnode.InitOptions{
+		ClusterName: f.cluster, MemberName: place.name, RaftAddress: place.raftAddress, Address: place.address,
+		Profile: profile, RoundTripMS: f.timing.roundTrip,
+	}, certificates)
+	if err == nil {
+		err = keepOwner(place.dir)
+	}
+	if err != nil {
+		return made, fmt.Errorf("init: %w", err)
+	}
+	sh.printLine("Cluster %s (%s) has its first member, %s (%s), at %s.\n", made.ClusterName, made.ClusterID, made.Name, made.ID, made.Address)
+	sh.noteLoopback(place.address, place.raftAddress)
+	return made, nil
+}
+
+// printSteps says how to start the first member, and how to add others.
+func (f *initFlags) printSteps(sh *shell, made raftnode.Identity) error {
+	if err := sh.printData(memberFolder(f.place.dir, made)); err != nil {
+		return err
+	}
+	if !f.without && sh.connect.Files.IsZero() {
+		return sh.printOwnSteps(f.place.dir, made, f.place.local())
+	}
+	given := serverFlags(sh.connect.Files, made.Name)
+	sh.printLine("Start it:            %s", startCommand(f.place.dir, given))
+	if given != "" {
+		given = " --ca " + sh.connect.Files.CA + " --cert member-NAME.pem --key member-NAME-key.pem"
+	}
+	sh.printLine("Let others join it:  roster join --member %s --data DIR --name NAME --address HOST:PORT --raft-address HOST:PORT%s", made.Address, given)
+	return nil
 }

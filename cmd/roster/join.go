@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"roster/client/identity"
 	"roster/fsm"
 	"roster/proto/atomicfile"
 	v1 "roster/proto/roster/v1"
@@ -20,8 +21,9 @@ import (
 
 func newJoin(sh *shell) *cobra.Command {
 	var place memberFlags
+	var node memberAgent
 	cmd := &cobra.Command{
-		Use:   "join [TOKEN] --name NAME",
+		Use:   "join [TOKEN]",
 		Short: "Add a member to a cluster",
 		Long: `Add a member to a cluster. To add a mail host, use "roster agent join" instead.
 
@@ -35,55 +37,89 @@ for the quorum. With --start, the command waits for the vote, for at most 2 minu
 
 ` + tokenHelp + `
 
+` + addressHelp + `
+
+` + agentHelp + `
+
+If the other members serve HTTP or DNS, the new member serves the same at its own address.
+
 If the cluster uses an external certificate authority, give --member, --ca, --cert and --key
 instead of a token.
 
 With --replace, the new member replaces an old one, which may be down. Give the new member
 another name and other addresses. Roster removes the old member when the new one has a vote,
 but only if the members then still have a quorum.`,
-		Example: `  roster join - --data /var/lib/roster/member --name m2 \
-    --address m2.example.net:7401 --raft-address m2.example.net:7400
-  roster join --member m1.example.net:7401 --data /var/lib/roster/member --name m2 \
-    --address m2.example.net:7401 --raft-address m2.example.net:7400 \
+		Example: `  roster join - --start --agent
+  roster join - --name m2 --address m2.example.net
+  roster join --member m1.example.net:7401 --name m2 \
     --ca ca.pem --cert member-m2.pem --key member-m2-key.pem`,
 		Args: arguments(0, 1),
 	}
-	place.addTo(cmd)
+	place.addOptionalTo(cmd)
 	cmd.Flags().BoolVar(&place.start, "start", false, "enable and start the member's unit, and wait until the member has a vote")
 	cmd.Flags().StringVar(&place.replace, "replace", "", "replace this `member`, given by its name or id")
 	must(cmd.RegisterFlagCompletionFunc("replace", sh.complete(memberNames)))
+	node.addTo(cmd, sh)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := cmp.Or(place.validate(), checkKeyIsPrivate(sh.connect.Files)); err != nil {
+		ctx := cmd.Context()
+		if err := cmp.Or(node.check(place), place.checkUnit(ctx, sh), checkKeyIsPrivate(sh.connect.Files)); err != nil {
 			return err
 		}
-		if err := place.checkStart(cmd.Context(), sh); err != nil {
-			return err
-		}
-		if len(args) == 1 {
-			if err := useMemberToken(cmd.Context(), sh, place, args[0]); err != nil {
-				return fmt.Errorf("join: %w", err)
-			}
-		}
-		joined, err := join(cmd.Context(), sh, place)
+		token, err := memberToken(ctx, sh, args)
 		if err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
-		if err := keepOwner(place.dir); err != nil {
-			return fmt.Errorf("join: %w", err)
-		}
-		sh.printLine("Member %s (%s) joins cluster %s (%s).\n", joined.Name, joined.ID, joined.ClusterName, joined.ClusterID)
-		if joined.Replaces != "" {
-			sh.printLine("It replaces member %s, which is removed once this one has a vote.", cmp.Or(place.replace, joined.Replaces))
-		}
-		sh.noteLoopback(place.address, place.raftAddress)
-		if !place.start {
-			sh.printLine("Start it:  %s", startCommand(place.dir, serverFlags(sh.connect.Files, joined.Name)))
-		} else if err := startJoined(cmd.Context(), sh, joined); err != nil {
+		peers, err := sh.connect.FirstMembers()
+		if err != nil {
 			return err
+		}
+		if err := place.fillFromHost(ctx, peers, allOnLoopback(peers)); err != nil {
+			return err
+		}
+		if err := cmp.Or(place.validate(), place.checkPorts()); err != nil {
+			return err
+		}
+		var cluster string
+		if token != nil {
+			cluster = token.Cluster
+		}
+		joined, err := node.around(ctx, cluster, func() (raftnode.Identity, error) { return joinAndStart(ctx, sh, place, token) })
+		if err != nil {
+			return err
+		}
+		if place.start && !node.wanted {
+			sh.printNext("Next, run the `roster agent join` line of `roster init` on each new mail host. An admin gets a new one with:",
+				fmt.Sprint("roster token create agent --uses ", firstAgentUses))
 		}
 		return sh.printData(memberFolder(place.dir, joined))
 	}
 	return cmd
+}
+
+// joinAndStart lets the member join, and starts it or says how. token is nil with an external authority.
+func joinAndStart(ctx context.Context, sh *shell, place memberFlags, token *identity.Token) (joined raftnode.Identity, err error) {
+	if token != nil {
+		err = useMemberToken(ctx, sh, place, *token)
+	}
+	if err == nil {
+		joined, err = join(ctx, sh, place)
+	}
+	if err == nil {
+		err = keepOwner(place.dir)
+	}
+	if err != nil {
+		return joined, fmt.Errorf("join: %w", err)
+	}
+	sh.printLine("Member %s (%s) joins cluster %s (%s), at %s.\n", joined.Name, joined.ID, joined.ClusterName, joined.ClusterID, joined.Address)
+	if joined.Replaces != "" {
+		sh.printLine("It replaces member %s, which is removed once this one has a vote.", cmp.Or(place.replace, joined.Replaces))
+	}
+	sh.noteLoopback(place.address, place.raftAddress)
+	if place.start {
+		return joined, startJoined(ctx, sh, joined)
+	}
+	sh.printLine("Start it:  %s", startCommand(place.dir, serverFlags(sh.connect.Files, joined.Name)))
+	return joined, nil
 }
 
 // join can be interrupted at any step and run again. It writes the member's id

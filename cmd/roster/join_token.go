@@ -21,21 +21,29 @@ import (
 	"roster/server/trust/authority"
 )
 
-// useMemberToken gets the certificate of a new member and stores it in the member's data
-// folder. After that, the member joins with it. If the folder has a certificate already,
-// an earlier attempt has used the token, unless the cluster no longer accepts that
-// certificate. The use of a token cannot be undone, so all checks come first.
-func useMemberToken(ctx context.Context, sh *shell, place memberFlags, text string) error {
-	token, err := sh.parseToken(ctx, text, identity.Member)
+// memberToken reads the token of `roster join`, and selects its cluster. It returns nil if there is no argument.
+func memberToken(ctx context.Context, sh *shell, args []string) (*identity.Token, error) {
+	if len(args) == 0 {
+		return nil, nil
+	}
+	token, err := sh.parseToken(ctx, args[0], identity.Member)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !sh.connect.Files.IsZero() {
-		return exit.Usagef("a join token and a certificate are both given: leave out --ca, --cert and --key, and unset ROSTER_CA, ROSTER_CERT and ROSTER_KEY")
+		return nil, exit.Usagef("a join token and a certificate are both given: leave out --ca, --cert and --key, and unset ROSTER_CA, ROSTER_CERT and ROSTER_KEY")
 	}
 	if len(sh.connect.Members) == 0 {
 		sh.connect.Members = token.Members
 	}
+	return &token, nil
+}
+
+// useMemberToken gets the certificate of a new member and stores it in the member's data
+// folder. After that, the member joins with it. If the folder has a certificate already,
+// an earlier attempt has used the token, unless the cluster no longer accepts that
+// certificate. The use of a token cannot be undone, so all checks come first.
+func useMemberToken(ctx context.Context, sh *shell, place memberFlags, token identity.Token) error {
 	files := identity.In(place.dir)
 	sh.connect.Files = files
 	known, err := checkJoinFolder(place)

@@ -31,7 +31,11 @@ func TestAMemberWhoseCertificateWasRevokedJoinsAgainWithANewToken(t *testing.T) 
 			t.Fatal(err)
 		}
 		sh := &shell{in: strings.NewReader(token), out: io.Discard, err: io.Discard, format: view.AsTable}
-		if err := useMemberToken(t.Context(), sh, place, "-"); err != nil {
+		parsed, err := memberToken(t.Context(), sh, []string{"-"})
+		if err == nil {
+			err = useMemberToken(t.Context(), sh, place, *parsed)
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 		leaf, err := identity.In(place.dir).Leaf()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,15 +9,16 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"roster/cmd/internal/connect"
+	"roster/client/identity"
 	"roster/cmd/internal/exit"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 	"roster/server/raftnode"
+	"roster/server/trust/authority"
 )
 
-// checkStart returns an error if the package's unit could not run this member. It changes nothing.
-func (p *memberFlags) checkStart(ctx context.Context, sh *shell) error {
+// checkUnit returns an error if --start cannot start the package's unit. It changes nothing.
+func (p *memberFlags) checkUnit(ctx context.Context, sh *shell) error {
 	if !p.start {
 		return nil
 	}
@@ -26,8 +28,13 @@ func (p *memberFlags) checkStart(ctx context.Context, sh *shell) error {
 	if !sh.connect.Files.IsZero() {
 		return exit.Usagef("--start does not pass --ca, --cert and --key on to the unit\n  fix: leave out --start; the command then says how to start the member")
 	}
-	if err := memberUnit.checkHost(ctx, "leave out --start"); err != nil {
-		return err
+	return memberUnit.checkHost(ctx, "leave out --start")
+}
+
+// checkPorts returns an error if --start would find a port of the member in use.
+func (p *memberFlags) checkPorts() error {
+	if !p.start {
+		return nil
 	}
 	if _, err := raftnode.Load(p.dir); err == nil {
 		return nil // the command is repeated, and the member itself may have the ports
@@ -48,9 +55,14 @@ func checkPortFree(flag, address string) error {
 	return nil
 }
 
-// startMemberUnit enables and starts the member's unit, and waits until the member votes. It returns the
-// number of voters. It may be called again.
-func startMemberUnit(ctx context.Context, sh *shell, link *connect.Link, member raftnode.Identity) (voters int, err error) {
+// startMemberUnit enables and starts the member's unit, and waits until the member votes and root is an admin.
+// It returns the number of voters. It may be called again.
+func startMemberUnit(ctx context.Context, sh *shell, member raftnode.Identity) (voters int, err error) {
+	link, err := sh.connect.Open()
+	if err != nil {
+		return 0, err
+	}
+	defer link.Close()
 	sh.printLine("Starting %s, and waiting until %s has a vote.", memberUnit, member.Name)
 	if err := memberUnit.systemctl(ctx, "enable", "--now"); err != nil {
 		return 0, err
@@ -61,12 +73,20 @@ func startMemberUnit(ctx context.Context, sh *shell, link *connect.Link, member 
 			return err
 		}
 		voters = len(slice.Filter(response.GetMembers(), (*v1.Member).GetVoter))
-		return checkVotes(slice.Find(response.GetMembers(), (*v1.Member).GetId, member.ID))
+		return cmp.Or(checkVotes(slice.Find(response.GetMembers(), (*v1.Member).GetId, member.ID)), checkRootIsAdmin())
 	})
 	if err == nil {
 		sh.printLine("Member %s has a vote, and starts at each boot.", member.Name)
 	}
 	return voters, err
+}
+
+// checkRootIsAdmin returns an error until a member with the cluster's own authority has written root's certificate.
+func checkRootIsAdmin() error {
+	if identity.In(defaultData).Exist() && identity.In(authority.RootFolder(defaultData)).Expired() {
+		return errors.New("the member has not written the certificate of root yet")
+	}
+	return nil
 }
 
 // checkVotes returns nil if a member leads, or is a voter that follows the leader.
@@ -82,21 +102,14 @@ func checkVotes(m *v1.Member) error {
 	return fmt.Errorf("%s does not have all data yet; the leader sends them to %s", m.GetName(), m.GetRaftAddress())
 }
 
-// startJoined starts a member that has joined, and prints the next step.
+// startJoined starts a member that has joined.
 func startJoined(ctx context.Context, sh *shell, joined raftnode.Identity) error {
-	link, err := sh.connect.Open()
-	if err != nil {
-		return err
-	}
-	defer link.Close()
-	voters, err := startMemberUnit(ctx, sh, link, joined)
+	voters, err := startMemberUnit(ctx, sh, joined)
 	if err != nil {
 		return fmt.Errorf("%w\n  fix: correct that, and run the same command again. The member has joined, and needs no new token", err)
 	}
-	if voters%2 == 0 {
+	if voters%2 == 0 && joined.Replaces == "" {
 		sh.printLine("%d members survive no more failures than %d. Let one more host join.", voters, voters-1)
 	}
-	sh.printNext("Next, run the `roster agent join` line of `roster init` on each new mail host. An admin gets a new one with:",
-		fmt.Sprint("roster token create agent --uses ", firstAgentUses))
 	return nil
 }

@@ -98,13 +98,9 @@ func tokenCommand(role identity.Role) string {
 	case identity.Agent:
 		return "roster agent join - --start"
 	case identity.Member:
-		return joinCommand("$(hostname -f):7401", "$(hostname -f):7400")
+		return "roster join - --start"
 	}
 	return "roster endpoint enable haproxy -"
-}
-
-func joinCommand(address, raftAddress string) string {
-	return fmt.Sprintf(`roster join - --name "$(hostname -s)" --address "%s" --raft-address "%s" --start`, address, raftAddress)
 }
 
 // withToken returns a line for a shell that gives a command its token. Other users cannot read a variable.

@@ -56,6 +56,8 @@ type step struct {
 	language string
 	// with selects the blocks that contain this text. Empty: all.
 	with string
+	// without is text that the reader is told to leave out of the blocks.
+	without string
 	// on replaces the hosts that the page names.
 	on string
 	// otherOutput is true if the page shows the output for other daemons or hosts than the guide has.
@@ -81,16 +83,16 @@ type guide struct {
 // These are the steps of the page on installing, which all guides share.
 var (
 	installPackage = step{page: install, section: "1."}
-	firstMember    = step{page: install, section: "2."}
-	moreMembers    = step{page: install, section: "3.", then: func(s *site) {
-		s.until("mail-1", "roster member list", `\b(leader|follower)\b`, 3)
+	// The guides of the mail servers have their own join.
+	firstMember = step{page: install, section: "2.", without: " --agent", otherOutput: true}
+	moreMembers = step{page: install, section: "3.", without: " --agent", otherOutput: true, then: func(s *site) {
+		s.until("mail-2", "roster member list", `\b(leader|follower)\b`, 3)
 	}}
-	secondAdmin = step{page: install, section: "4."}
 )
 
 var guides = map[string]guide{
 	"FirstCluster": {hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4"}, steps: []step{
-		installPackage, firstMember, moreMembers, secondAdmin,
+		installPackage, firstMember, moreMembers,
 		{page: postfix, section: "Install"},
 		{page: joining, section: "1."},
 		{page: joining, section: "2.", otherOutput: true, then: func(s *site) {
@@ -115,6 +117,7 @@ var guides = map[string]guide{
 	"Other":    inSection(otherDaemon, "A daemon without", "exim4", 1, "25"),
 	"Postfix": preset([]step{{page: postfix, section: "Install"}, {page: postfix, section: "Submission"}},
 		step{page: postfix, section: "The entry"}, "postfix@-", 4, "25", "587").finally((*site).submissionNeedsALogin),
+	"Install":     installing,
 	"Adopting":    adopting,
 	"Running":     dovecotAndPostfix,
 	"Pasted":      pasted,
@@ -238,6 +241,7 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 				for _, b := range blocks(t, step.page) {
 					if step.has(b) {
 						b.Where = cmp.Or(step.on, b.Where)
+						b.Text = strings.Replace(b.Text, step.without, "", 1)
 						if step.otherOutput {
 							b.Output = ""
 						}

@@ -9,7 +9,7 @@ import (
 // pasted types only `roster init`, and then what the commands print. Each start fails once.
 var pasted = guide{hosts: []string{"mail-1", "mail-2", "mail-3"}, steps: []step{
 	{page: install, section: "1.", then: pasteWithAddresses},
-	{page: install, section: "2.", then: func(s *site) {
+	{page: install, section: "2.", without: firstMember.without, otherOutput: true, then: func(s *site) {
 		pasteMembers(s)
 		pasteAgents(s)
 		s.sh("mail-1", s.lastPrinted("roster topology import"), "")

@@ -66,7 +66,6 @@ func threeRegions() guide {
 			s.changes = append(s.changes, "roster init", "roster init "+s.flagsOfInit())
 		}},
 		firstMember, moreMembers,
-		step{page: install, section: "4.", then: func(s *site) { s.until("mail-2", "roster member list", `\b(leader|follower)\b`, 3) }},
 		step{page: stalwart, section: "1."},
 		step{page: stalwart, section: "2."},
 		step{page: stalwart, section: "3.", language: "json"},

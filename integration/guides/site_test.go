@@ -38,6 +38,8 @@ type site struct {
 	printed []string
 	// changes are pairs of old and new text, for what only this guide substitutes.
 	changes []string
+	// effort is that of the blocks that were followed so far.
+	effort manual.Effort
 }
 
 func address(host string) string {
@@ -108,6 +110,9 @@ func (s *site) follow(b manual.GuideBlock) {
 	case "each balancer":
 		hosts = s.balancers
 	}
+	if b.Page != "" {
+		s.effort.Add(b, len(hosts))
+	}
 	// The block is written for the first of its hosts. The others use their own names.
 	own := func(host string) string { return ownNames(hosts[0], host).Replace(b.Text) }
 	for _, host := range hosts {
@@ -151,13 +156,14 @@ func (s *site) sees(host string, b manual.GuideBlock, out string) {
 
 func ownNames(example, host string) *strings.Replacer {
 	from, to := strings.TrimPrefix(example, "mail-"), strings.TrimPrefix(host, "mail-")
-	return strings.NewReplacer(example, host, address(example), address(host), "--name m"+from, "--name m"+to, "node-id = "+from, "node-id = "+to)
+	return strings.NewReplacer(example, host, address(example), address(host), "node-id = "+from, "node-id = "+to)
 }
 
 // typed fills in the placeholders of a block, and answers the questions of its commands.
 func (s *site) typed(host, text string) string {
 	// A host of the test has another address before the one of the pages.
 	text = strings.ReplaceAll(text, "agent join - ", "agent join - --storage local --host "+address(host)+" ")
+	text = strings.ReplaceAll(text, " --agent", " --agent --storage local --host "+address(host))
 	text = asks.ReplaceAllString(text, "$0 --yes")
 	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	text = strings.NewReplacer(slices.Concat(s.changes, []string{

@@ -34,7 +34,7 @@ func takeover() guide {
 			}
 		}},
 		firstMember,
-		{page: install, section: "3.", then: func(s *site) {
+		{page: install, section: "3.", without: moreMembers.without, otherOutput: true, then: func(s *site) {
 			s.refusedJoinsChangeNothing()
 			// The next step must correct the store of this node, and add its balancer.
 			s.sh("mail-2", "umask 077; echo "+password+" >secret", "")
@@ -89,7 +89,8 @@ func takeover() guide {
 }
 
 // commandsOf counts what a reader types on all hosts together, to start the members and in the numbered steps.
-func commandsOf(t *testing.T) (count int) {
+func commandsOf(t *testing.T) int {
+	var effort manual.Effort
 	members := slices.DeleteFunc(blocks(t, install), func(b manual.GuideBlock) bool { return !firstMember.has(b) && !moreMembers.has(b) })
 	for _, b := range slices.Concat(members, blocks(t, running)) {
 		if !regexp.MustCompile(`^\d\.`).MatchString(b.Section) {
@@ -102,9 +103,9 @@ func commandsOf(t *testing.T) (count int) {
 		if b.Where == "each node" {
 			hosts = 5
 		}
-		count += hosts * (strings.Count(b.Text, "\n") - strings.Count(b.Text, "\\\n"))
+		effort.Add(b, hosts)
 	}
-	return count
+	return effort.Commands
 }
 
 func TestTheTakeoverNeedsSixteenCommandsAndNoEdit(t *testing.T) {

@@ -84,6 +84,16 @@ func (f *Flags) Open() (*Link, error) {
 	return link, nil
 }
 
+// FirstMembers returns the members that flags, variables or the context name. It connects to none.
+func (f *Flags) FirstMembers() ([]string, error) {
+	if len(f.Members) > 0 {
+		return f.Members, nil
+	}
+	probe := *f
+	err := probe.useContext()
+	return probe.Members, err
+}
+
 // useContext takes the members and the certificate that no flag gives from a
 // context.
 func (f *Flags) useContext() error {
