@@ -51,6 +51,9 @@ Each node has small built-in mail servers on the loopback address. They share on
 memory, and send no mail to other hosts. To log in, use the name ` + mailbox.User + ` and the
 password "` + mailbox.Password + `".
 
+Each member also serves the HTTP API and the metrics, without TLS. The command prints the
+address of m1's.
+
 The test cluster reacts faster than a real one, because it uses these times instead of those in
 the topology:
 

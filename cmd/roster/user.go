@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +16,8 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
+	"roster/internal/slice"
+	"roster/proto/atomicfile"
 	"roster/proto/english"
 	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
@@ -59,8 +62,8 @@ func newUserCreate(sh *shell) *cobra.Command {
 ` + rolesHelp + `
 
 The command creates a folder with the certificate, its private key and the config file. The
-user copies these files to ~/.config/roster. To end the user's access, run
-"roster certs revoke user/NAME".
+user copies these files to ~/.config/roster. A script can instead run ". ./env" in the folder.
+To end the user's access, run "roster certs revoke user/NAME".
 
 If the cluster uses an external certificate authority, use "roster certs user" instead.`,
 		Example: "  roster user create anna --role operator",
@@ -79,7 +82,7 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s exists already\n  fix: choose another folder with --out", dir)
 		}
-		files, config := identity.In(dir), filepath.Join(dir, "config.yaml")
+		files := identity.In(dir)
 		if err := errors.Join(identity.ValidateName(name), files.CheckReplace()); err != nil {
 			return err
 		}
@@ -91,16 +94,27 @@ If the cluster uses an external certificate authority, use "roster certs user" i
 		if err != nil {
 			return err
 		}
-		if err := writeUserFolder(dir, config, response, private); err != nil {
+		if err := writeUserFolder(dir, response, private); err != nil {
 			return err
 		}
+		settings := []string{filepath.Join(dir, userConfig), filepath.Join(dir, userEnv)}
+		if response.GetCertificate() == nil {
+			sh.printProse("`roster dev` has no certificates, and each caller is an admin. So %s has only the members' addresses.", dir)
+			return sh.printData(&filev1.WrittenFiles{Files: settings})
+		}
 		sh.printLine("%s is %s of cluster %s. Copy the content of %s to ~/.config/roster of that user, and delete the folder here.", name, withArticle[chosen], response.GetCluster(), dir)
-		return sh.printData(writtenCertificate(files, config))
+		return sh.printData(writtenCertificate(files, settings...))
 	})
 }
 
+// The files in a user's folder that name the cluster: as a context, and as variables for a shell.
+const (
+	userConfig = "config.yaml"
+	userEnv    = "env"
+)
+
 // writeUserFolder creates the folder of a new user. If that fails, it removes the folder.
-func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []byte) error {
+func writeUserFolder(dir string, user *v1.CreateUserResponse, private []byte) error {
 	err := os.MkdirAll(filepath.Dir(filepath.Clean(dir)), 0o700)
 	if err == nil {
 		err = os.Mkdir(dir, 0o700)
@@ -108,14 +122,30 @@ func writeUserFolder(dir, config string, user *v1.CreateUserResponse, private []
 	if err != nil {
 		return fmt.Errorf("make folder for the certificate: %w", err)
 	}
-	err = identity.In(dir).Replace(user.GetCertificate().GetAuthorities(), user.GetCertificate().GetCertificate(), private)
-	if own := identity.In(""); err == nil {
-		err = connect.SaveContext(config, &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+	var own identity.Files
+	if issued := user.GetCertificate(); issued != nil {
+		own = identity.In("")
+		err = identity.In(dir).Replace(issued.GetAuthorities(), issued.GetCertificate(), private)
+	}
+	if err == nil {
+		err = connect.SaveContext(filepath.Join(dir, userConfig), &filev1.Context{Name: user.GetCluster(), Members: user.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+	}
+	if err == nil {
+		err = atomicfile.Write(filepath.Join(dir, userEnv), []byte(exportLines(user.GetMembers(), own)), 0o644)
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	return nil
+}
+
+// exportLines returns the commands with which a shell in the user's folder selects the cluster.
+func exportLines(members []string, own identity.Files) string {
+	text := "# Run `. ./" + userEnv + "` in this folder.\nexport ROSTER_MEMBERS=" + strings.Join(slice.Map(members, shellWord), ",") + "\n"
+	if own.IsZero() {
+		return text + "unset ROSTER_CA ROSTER_CERT ROSTER_KEY\n"
+	}
+	return text + fmt.Sprintf(`export ROSTER_CA="$PWD/%s" ROSTER_CERT="$PWD/%s" ROSTER_KEY="$PWD/%s"`+"\n", own.CA, own.Cert, own.Key)
 }
 
 var withArticle = map[identity.Role]string{identity.Viewer: "a viewer", identity.Operator: "an operator", identity.Admin: "an admin"}

@@ -73,7 +73,7 @@ func newFixture(t *testing.T) *fixture {
 	s.Populate(nodes...)
 	s.CLI("topology", "apply", "--yes", "--wait", "-f", s.File("first.yaml", "name: first"+unnamedTopology)).OK(t)
 	for _, language := range []string{"Shell", "Python", "Go"} {
-		s.readers = append(s.readers, newReader(t, s.Cluster, language))
+		s.readers = append(s.readers, newReader(t, adminOf(s.Cluster), language))
 	}
 	return s
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -22,14 +23,15 @@ type reader struct {
 	dir      string
 	env      []string
 	page     manual.Page
-	// own replaces the guide's addresses and its path of the clone.
+	// own replaces the guide's path of the clone, and what a test changes.
 	own *strings.Replacer
 	// activation is typed again in each new shell.
 	activation string
 }
 
-// newReader follows the guide until the script is ready.
-func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
+// newReader follows the guide until the script is ready. admin has the variables of the first step.
+// changes are pairs of a text in the guide and its replacement.
+func newReader(t *testing.T, admin []string, language string, changes ...string) *reader {
 	t.Helper()
 	root, path := clone(t), pathWithTools(t)
 	// pip builds in the folder that it installs, and a test adds no file to the tree.
@@ -37,12 +39,9 @@ func newReader(t *testing.T, c *cluster.Cluster, language string) *reader {
 	must(t, os.CopyFS(packageCopy, os.DirFS(pythonPackage(t))))
 	r := &reader{
 		t: t, language: language, dir: t.TempDir(),
-		env:  append(adminOf(c), path),
+		env:  append(slices.Clone(admin), path),
 		page: manual.Read(t, root, "docs/automate/scripts.md"),
-		own: strings.NewReplacer("~/roster/client/python", packageCopy, "~/roster", root,
-			"m1.example.org:7401", c.Members[0].Address,
-			"m2.example.org:7401", c.Members[1].Address,
-			"m3.example.org:7401", c.Members[2].Address),
+		own:  strings.NewReplacer(append([]string{"~/roster/client/python", packageCopy, "~/roster", root}, changes...)...),
 	}
 	r.startShell(r.block("Create a certificate", "sh")).wait().ok(t)
 	r.dir = filepath.Join(r.dir, "deploy")

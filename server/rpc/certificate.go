@@ -115,6 +115,10 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 	if member, isRoot := who.RootsMember(); isRoot {
 		return nil, rpcerror.Invalid("the name %s is for root on the host of a member %s: choose another", who.Name, member)
 	}
+	if c.Dev {
+		// Callers of roster dev need no certificate, but the steps that prepare a script must work.
+		return &v1.CreateUserResponse{Cluster: who.Cluster, Members: state.MemberAddresses()}, nil
+	}
 	if err := c.checkSigner(request); err != nil {
 		return nil, err
 	}

@@ -22,6 +22,7 @@ type member struct {
 	name    string
 	dir     string
 	address string
+	web     string
 	raft    string
 
 	mu   sync.Mutex
@@ -37,7 +38,7 @@ const clusterName = "dev"
 // newMembers chooses names, folders and addresses for the members.
 func (c *Cluster) newMembers() error {
 	for i := range c.options.Members {
-		address, err := c.ports.api(i)
+		address, web, err := c.ports.member(i)
 		if err != nil {
 			return err
 		}
@@ -47,7 +48,7 @@ func (c *Cluster) newMembers() error {
 		}
 		name := fmt.Sprintf("m%d", i+1)
 		c.members = append(c.members, &member{
-			name: name, dir: filepath.Join(c.options.Dir, name), address: address, raft: loopback(raftPort),
+			name: name, dir: filepath.Join(c.options.Dir, name), address: address, web: web, raft: loopback(raftPort),
 		})
 	}
 	return nil
@@ -116,7 +117,8 @@ func (c *Cluster) startMember(m *member) error {
 		return fmt.Errorf("member %s was removed from the cluster: it does not come back", m.name)
 	}
 	config := server.Config{
-		Dir: m.dir, Heartbeat: Heartbeat, Timings: Timings, Quiet: Quiet, Dev: true, Version: c.options.Version, Logger: c.options.Logger,
+		HTTPListen: m.web,
+		Dir:        m.dir, Heartbeat: Heartbeat, Timings: Timings, Quiet: Quiet, Dev: true, Version: c.options.Version, Logger: c.options.Logger,
 	}
 	if m == c.members[0] {
 		config.DNS = c.options.DNS

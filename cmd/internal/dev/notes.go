@@ -22,6 +22,7 @@ func (s Session) notes(cluster *Cluster) []string {
 	}
 	return []string{
 		"Web page: " + s.page,
+		"HTTP API: http://" + cluster.members[0].web,
 		"In a second shell, paste this line, and then try " + try + ":",
 		"export ROSTER_MEMBERS=" + strings.Join(some, ","),
 	}

@@ -75,12 +75,21 @@ func free(port int) bool {
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-// api returns an address for the API of member i. It is the default port if
-// that is free, so that commands in a second shell need no flags.
-func (p *ports) api(i int) (string, error) {
-	if p.lock != nil && free(apiPort+i) {
-		return loopback(apiPort + i), nil
+// member returns the addresses of member i for gRPC and HTTP. The first member gets the ports of the
+// manual if they are free, so that commands in a second shell need no flags.
+func (p *ports) member(i int) (api, web string, err error) {
+	if api, err = p.prefer(apiPort + 2*i); err != nil {
+		return "", "", err
 	}
-	port, err := p.take()
-	return loopback(port), err
+	web, err = p.prefer(apiPort + 2*i + 1)
+	return api, web, err
+}
+
+// prefer returns an address with this port, or else with any free one.
+func (p *ports) prefer(port int) (string, error) {
+	if p.lock != nil && free(port) {
+		return loopback(port), nil
+	}
+	other, err := p.take()
+	return loopback(other), err
 }

@@ -6,11 +6,11 @@ func TestClustersThatStartTogetherHaveDifferentPorts(t *testing.T) {
 	one, other := newPorts(), newPorts()
 	defer one.close()
 	defer other.close()
-	a, err := one.api(0)
+	a, _, err := one.member(0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := other.api(0)
+	b, _, err := other.member(0)
 	if err != nil {
 		t.Fatal(err)
 	}

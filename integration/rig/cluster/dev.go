@@ -67,18 +67,21 @@ func (c *Cluster) Cut(verb, id string) {
 }
 
 // PageLink returns the link to the web page that `roster dev` printed.
-func (c *Cluster) PageLink() string {
+func (c *Cluster) PageLink() string { return c.DevNote("Web page: ") }
+
+// DevNote returns the rest of the line with this beginning that `roster dev` printed.
+func (c *Cluster) DevNote(begin string) string {
 	c.t.Helper()
 	text, err := os.ReadFile(c.dev.Log)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
-		if link, ok := strings.CutPrefix(line, "Web page: "); ok {
-			return strings.TrimSpace(link)
+		if rest, ok := strings.CutPrefix(line, begin); ok {
+			return strings.TrimSpace(rest)
 		}
 	}
-	c.t.Fatal("roster dev printed no link to its web page")
+	c.t.Fatalf("roster dev printed no line with %q", begin)
 	return ""
 }
 

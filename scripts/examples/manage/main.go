@@ -33,11 +33,14 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	files := identity.Files{CA: os.Getenv("ROSTER_CA"), Cert: os.Getenv("ROSTER_CERT"), Key: os.Getenv("ROSTER_KEY")}
-	tls, err := identity.ClientTLS(files, "")
-	if err != nil {
-		return fmt.Errorf("read ROSTER_CA, ROSTER_CERT and ROSTER_KEY: %w", err)
+	config := client.Config{Members: strings.Split(os.Getenv("ROSTER_MEMBERS"), ",")}
+	if !files.IsZero() { // `roster dev` has no certificates
+		var err error
+		if config.TLS, err = identity.ClientTLS(files, ""); err != nil {
+			return fmt.Errorf("read ROSTER_CA, ROSTER_CERT and ROSTER_KEY: %w", err)
+		}
 	}
-	c, err := client.New(client.Config{Members: strings.Split(os.Getenv("ROSTER_MEMBERS"), ","), TLS: tls})
+	c, err := client.New(config)
 	if err != nil {
 		return fmt.Errorf("read ROSTER_MEMBERS: %w", err)
 	}
