@@ -97,6 +97,7 @@ const (
 const (
 	EventMaintenanceStarted  = "maintenance.started"
 	EventMaintenanceGranted  = "maintenance.granted"
+	EventMaintenanceUndo     = "maintenance.undo"
 	EventMaintenanceNodeDone = "maintenance.node_done"
 	EventMaintenanceStopped  = "maintenance.stopped"
 	EventMaintenanceResumed  = "maintenance.resumed"

@@ -196,6 +196,15 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.Command.set_unproven":    {schema: schema.Sixth},
 	"roster.v1.Node.unproven":                 {schema: schema.Sixth},
 
+	"roster.v1.MaintenanceSettings.no_drain":    {schema: schema.Sixth, agents: 6},
+	"roster.v1.MaintenanceSettings.undo":        {schema: schema.Sixth},
+	"roster.v1.MaintenanceNode.undo_cause":      {schema: schema.Sixth},
+	"roster.v1.Maintenance.program":             {schema: schema.Sixth},
+	"roster.store.v1.StartMaintenance.program":  {schema: schema.Sixth},
+	"roster.store.v1.ResumeMaintenance.program": {schema: schema.Sixth},
+	"roster.v1.ServiceReport.checked_work_time": {schema: schema.Sixth},
+	"roster.store.v1.RemoveNode.drained":        {schema: schema.Sixth},
+
 	"roster.store.v1.SnapshotHeader.store_order": {schema: schema.Sixth},
 	"roster.v1.Node.missed_heartbeats":           {schema: schema.Sixth},
 	"roster.v1.MailCertificate.never_valid":      {schema: schema.Sixth},

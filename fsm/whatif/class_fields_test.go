@@ -29,7 +29,7 @@ var alike = map[protoreflect.Name][]protoreflect.Name{
 	"NodeDrain":     {"create_time", "deadline_time", "actor", "reason", "maintenance", "stop_daemons", "keep_queue", "outlasts_maintenance"},
 	"SetVersion":    {"epoch", "generation"},
 	"Assignment":    {"node", "reason", "retry_time", "drain_idle", "awaited_zone"},
-	"ServiceReport": {"sessions", "detail", "diagnosis", "pid", "retry_time", "notices", "daemon_stopped", "certificate", "signals", "unplaced", "standby", "unchecked", "port_tests"},
+	"ServiceReport": {"sessions", "detail", "diagnosis", "pid", "retry_time", "notices", "daemon_stopped", "certificate", "signals", "unplaced", "standby", "unchecked", "port_tests", "checked_work_time"},
 	"Backoff":       {"reason"},
 }
 
@@ -55,7 +55,7 @@ func TestAFieldTellsNodesApartUnlessItIsListed(t *testing.T) {
 			Service: "imap", State: v1.ServiceState_SERVICE_STATE_SERVING, ChangeTime: stamp(-24 * time.Hour), Sessions: proto.Uint32(1), Detail: "busy", Pid: 1,
 			QueuedMessages: proto.Uint32(1), RetryTime: at, CheckFailed: true, Notices: []*v1.Notice{{}}, RefusesClients: true, PortClosed: true, DaemonStopped: true, QueueKept: true, Gone: true, Unplaced: true, Standby: true,
 			Certificate: v1.Validity_VALIDITY_EXPIRED, Unchecked: true, CheckFailedLong: true, Signals: []*v1.Signal{{}}, Diagnosis: &v1.Diagnosis{},
-			StartDuration: durationpb.New(time.Minute), Unsteady: true, TooFewNodes: 1, PortTests: []*v1.PortTest{{}},
+			StartDuration: durationpb.New(time.Minute), Unsteady: true, TooFewNodes: 1, PortTests: []*v1.PortTest{{}}, CheckedWorkTime: at,
 		}},
 		Backoffs:   []*v1.Backoff{{Service: "imap", Failures: 1, LastFailureTime: at, Reason: why}},
 		Generation: 2, SettingsChanges: 1, ReportedGeneration: 1, AgentVersion: "1", AgentCapability: 1, Index: 1, AssignmentIndex: 1,

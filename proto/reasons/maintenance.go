@@ -38,6 +38,10 @@ const (
 	BakeFailed          = "BAKE_FAILED"
 	CheckNotRepeated    = "CHECK_NOT_REPEATED"
 	DoneNodeNotReady    = "DONE_NODE_NOT_READY"
+	ChecksPending       = "CHECKS_PENDING"
+	ClientAwaited       = "CLIENT_AWAITED"
+	WorkUndone          = "WORK_UNDONE"
+	UndoFailed          = "UNDO_FAILED"
 )
 
 // Sentences of status about planned work.
@@ -101,6 +105,10 @@ var maintenanceTexts = map[string]string{
 	BakeTestsNothing:    `{{.node}} has no service, so Roster cannot test whether the node is healthy after the work`,
 	SlotNotRegained:     "{{.node}} has not got its slot in pool {{.pool}} back; fix: `roster explain SERVICE {{.node}}` says why; repair that, or go on without the node: `roster node cordon {{.node}}`",
 	BakeFailed:          `{{.node}} did not stay ready` + afterColon,
+	ChecksPending:       `the checks of {{.node}} have not run since the work`,
+	ClientAwaited:       `no client has used {{list .services}} on {{.node}} since the work; fix: if none comes, use it once yourself, at the address of the node`,
+	WorkUndone:          `the work on {{.node}} was undone, and the node works again{{with .details}}; the failure was: {{join . "; "}}{{end}}`,
+	UndoFailed:          `the work on {{.node}} could not be undone` + afterColon,
 	CheckNotRepeated: `the last check of {{.service}} on {{.node}} failed, and the agent cannot repeat the check while the daemon is stopped; ` +
 		"fix: repair the daemon and let a pool place {{.service}} there, or go on without the node: `roster node cordon {{.node}}`",
 	DoneNodeNotReady: `the work on {{.node}} is done, but the maintenance waits until {{.service}} works there{{if .unused}}, because a pool may need it{{end}}` + afterColon +

@@ -62,6 +62,9 @@ var samples = map[string]string{
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",
 
+	"program": "ssh", "no_drain": "true", "undrained": leftOut, "HOST_NOT_EMPTY services": leftOut, "FEW_MEMBERS_LEFT members": "m3", "FEW_MEMBERS_LEFT voters": "2",
+	"QUORUM_NEEDS_MEMBER members": "m1", "QUORUM_NEEDS_MEMBER answering": "1", "QUORUM_NEEDS_MEMBER voters": "2",
+	"QUORUM_NEEDS_MEMBER only": leftOut, "QUORUM_NEEDS_MEMBER granted": leftOut, "QUORUM_NEEDS_MEMBER drained": leftOut,
 	"backoff": "true", "unused": "true", "repaired": "true", "SERVICE_NOT_READY starting": leftOut,
 	"granted": "mail-3", "waiting": "mail-5", "drained": "m2", "done": "2", "total": "5", "reason": "kernel", "run": "412", "assignments": "2", "capability": "3", "failing": "3", "sick": "2",
 	"addresses": "10.0.0.1:7401,10.0.0.2:7401", "MEMBERS_SILENT members": "m1,m2", "daemons": "dovecot", "command": "systemctl start roster-agent",

@@ -76,7 +76,7 @@ var refusalTexts = map[string]string{
 	RevisionNotKept:      "topology revision {{.revision}} is not stored; `roster topology history` shows the stored revisions",
 	NoNode:               "there is no node {{.node}}; `roster node list` shows all nodes",
 	NodeRemoved:          `this agent of {{.node}} was removed or replaced; to bring its host back, move its data directory away and give it another id`,
-	NodeInUse:            "{{.node}} is in use: {{if .assignments}}it still has {{plural .assignments \"assigned service\"}}; drain it first, or use --force{{else if .down}}it is not down; stop its agent first, or use --force{{else}}its agent{{with .address}} at {{.}}{{end}} still runs; stop that agent, use another id, or run `roster node replace`{{end}}",
+	NodeInUse:            "{{.node}} is in use: {{if .assignments}}it still has {{plural .assignments \"assigned service\"}}; use --drain, or --force{{else if .down}}it is not down; use --drain, stop its agent first, or use --force{{else}}its agent{{with .address}} at {{.}}{{end}} still runs; stop that agent, use another id, or run `roster node replace`{{end}}",
 	OtherInstance:        `another agent is registered as {{.node}} now, so Roster ignores the reports of this agent`,
 	NoMember:             "there is no member {{.member}}; `roster member list` shows all members",
 	MemberExists:         `member {{.member}} has the same {{.field}}; use another one, or remove that member first`,

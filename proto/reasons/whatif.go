@@ -60,6 +60,12 @@ const (
 	StopKeepsQuorum   = "STOP_KEEPS_QUORUM"
 	StopBreaksQuorum  = "STOP_BREAKS_QUORUM"
 	MemberOnHost      = "MEMBER_ON_HOST"
+	QuorumNeedsMember = "QUORUM_NEEDS_MEMBER"
+	FewMembersLeft    = "FEW_MEMBERS_LEFT"
+	MemberNeedsAdmin  = "MEMBER_NEEDS_ADMIN"
+	HostHasMailboxes  = "HOST_HAS_MAILBOXES"
+	HostNotEmpty      = "HOST_NOT_EMPTY"
+	RemovalRefused    = "REMOVAL_REFUSED"
 	MembersOnDrained  = "MEMBERS_ON_DRAINED_NODES"
 	StopWithoutLeader = "STOP_WITHOUT_LEADER"
 )
@@ -135,7 +141,18 @@ var whatIfTexts = map[string]string{
 	StopKeepsQuorum: `the members keep their quorum without {{list .members}}: {{.answering}} of {{plural .voters "voting member"}} would still answer` + missingMembers,
 	StopBreaksQuorum: `without {{list .members}}, only {{.answering}} of {{plural .voters "voting member"}} would answer` + missingMembers +
 		`, and a quorum needs {{.needed}}: Roster could not change or repair anything, but nodes would keep serving`,
-	MemberOnHost:      `the host of {{.node}} also runs member {{list .members}}`,
+	MemberOnHost: `the host of {{.node}} also runs member {{list .members}}`,
+	QuorumNeedsMember: `the quorum needs member {{list .members}}{{if .only}}, since no other member has a vote{{else if .voters}}: ` +
+		`only {{.answering}} of the other {{plural .voters "voting member"}} can be relied on, and a quorum needs {{.needed}}{{end}}` +
+		`{{with .missing}}; {{list .}} does not answer or has not caught up{{end}}{{with .granted}}; a maintenance may stop {{list .}} now{{end}}` +
+		`{{with .drained}}; {{list .}} is on a drained host, which may stop{{end}}` +
+		"; fix: {{if or .missing .granted .drained}}bring the other members back, or {{end}}add a member first with `roster token create member`",
+	FewMembersLeft:   "without {{list .members}}, the cluster has {{plural .voters \"voting member\"}}, and survives the loss of none; fix: add a member with `roster token create member`",
+	MemberNeedsAdmin: `only an admin may remove member {{list .members}}; fix: ask an admin to run this command`,
+	HostHasMailboxes: `{{.node}} has mailboxes of {{list .services}} on its own disk` +
+		"; fix: move them to another host, and take these services out of the agent's config",
+	HostNotEmpty:      `{{.node}} is not empty{{if .undrained}}: it is not drained{{end}}{{with .services}}: it still has {{list .}}{{end}}` + afterColon,
+	RemovalRefused:    `{{.node}} cannot be removed, and nothing was changed` + afterColon,
 	MembersOnDrained:  `the hosts of other drained nodes run members too, so stop these hosts one at a time`,
 	StopWithoutLeader: `the members have no leader, so Roster could not replace the stopped services; this answer comes from one member, and may be old`,
 }

@@ -897,7 +897,11 @@ type HeartbeatAck struct {
 	Watch *PortWatch `protobuf:"bytes,90,opt,name=watch,proto3" json:"watch,omitempty"`
 	// The node's services to which balancers must send no clients until a verifier
 	// has tested them. Their ports stay open. This lasts like `refused`.
-	AwaitsTest    []string `protobuf:"bytes,91,rep,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
+	AwaitsTest []string `protobuf:"bytes,91,rep,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
+	// The newest Unproven.change_time of the node with in_place, or null. For a new
+	// value, the agent forgets earlier sessions and runs its checks at once; see
+	// ServiceReport.checked_work_time.
+	WorkTime      *timestamppb.Timestamp `protobuf:"bytes,92,opt,name=work_time,json=workTime,proto3" json:"work_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1145,6 +1149,13 @@ func (x *HeartbeatAck) GetWatch() *PortWatch {
 func (x *HeartbeatAck) GetAwaitsTest() []string {
 	if x != nil {
 		return x.AwaitsTest
+	}
+	return nil
+}
+
+func (x *HeartbeatAck) GetWorkTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.WorkTime
 	}
 	return nil
 }
@@ -1498,7 +1509,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xca\f\n" +
+	"expireTime\"\x83\r\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1535,7 +1546,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x06needed\x18Y \x03(\tR\x06needed\x12*\n" +
 	"\x05watch\x18Z \x01(\v2\x14.roster.v1.PortWatchR\x05watch\x12\x1f\n" +
 	"\vawaits_test\x18[ \x03(\tR\n" +
-	"awaitsTest\x1a:\n" +
+	"awaitsTest\x127\n" +
+	"\twork_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\bworkTime\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a@\n" +
@@ -1645,18 +1657,19 @@ var file_roster_v1_agent_proto_depIdxs = []int32{
 	10, // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
 	15, // 29: roster.v1.HeartbeatAck.covering:type_name -> roster.v1.HeartbeatAck.CoveringEntry
 	8,  // 30: roster.v1.HeartbeatAck.watch:type_name -> roster.v1.PortWatch
-	9,  // 31: roster.v1.PortWatch.ports:type_name -> roster.v1.WatchedPort
-	31, // 32: roster.v1.WatchedPort.endpoint:type_name -> roster.v1.Endpoint
-	20, // 33: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
-	20, // 34: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
-	32, // 35: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 36: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 37: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	37, // [37:38] is the sub-list for method output_type
-	36, // [36:37] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	24, // 31: roster.v1.HeartbeatAck.work_time:type_name -> google.protobuf.Timestamp
+	9,  // 32: roster.v1.PortWatch.ports:type_name -> roster.v1.WatchedPort
+	31, // 33: roster.v1.WatchedPort.endpoint:type_name -> roster.v1.Endpoint
+	20, // 34: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
+	20, // 35: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
+	32, // 36: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 37: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 38: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	38, // [38:39] is the sub-list for method output_type
+	37, // [37:38] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }

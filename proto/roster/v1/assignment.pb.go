@@ -458,9 +458,11 @@ type ServiceReport struct {
 	// many nodes were ready and steady. 0 if that has not happened lately.
 	TooFewNodes uint32 `protobuf:"varint,66,opt,name=too_few_nodes,json=tooFewNodes,proto3" json:"too_few_nodes,omitempty"`
 	// The results for the silent nodes in HeartbeatAck.watch, sorted by node.
-	PortTests     []*PortTest `protobuf:"bytes,67,rep,name=port_tests,json=portTests,proto3" json:"port_tests,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PortTests []*PortTest `protobuf:"bytes,67,rep,name=port_tests,json=portTests,proto3" json:"port_tests,omitempty"`
+	// The last HeartbeatAck.work_time after which all its checks have been repeated.
+	CheckedWorkTime *timestamppb.Timestamp `protobuf:"bytes,68,opt,name=checked_work_time,json=checkedWorkTime,proto3" json:"checked_work_time,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ServiceReport) Reset() {
@@ -671,6 +673,13 @@ func (x *ServiceReport) GetTooFewNodes() uint32 {
 func (x *ServiceReport) GetPortTests() []*PortTest {
 	if x != nil {
 		return x.PortTests
+	}
+	return nil
+}
+
+func (x *ServiceReport) GetCheckedWorkTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CheckedWorkTime
 	}
 	return nil
 }
@@ -1212,7 +1221,7 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\n" +
 	"drain_idle\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\tdrainIdle\x124\n" +
 	"\bdns_wait\x18\x0f \x01(\v2\x19.google.protobuf.DurationR\adnsWait\x12!\n" +
-	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xac\b\n" +
+	"\fawaited_zone\x18\x10 \x01(\x04R\vawaitedZone\"\xf4\b\n" +
 	"\rServiceReport\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.roster.v1.ServiceStateR\x05state\x12;\n" +
@@ -1245,7 +1254,8 @@ const file_roster_v1_assignment_proto_rawDesc = "" +
 	"\bunsteady\x18A \x01(\bR\bunsteady\x12\"\n" +
 	"\rtoo_few_nodes\x18B \x01(\rR\vtooFewNodes\x122\n" +
 	"\n" +
-	"port_tests\x18C \x03(\v2\x13.roster.v1.PortTestR\tportTestsB\v\n" +
+	"port_tests\x18C \x03(\v2\x13.roster.v1.PortTestR\tportTests\x12F\n" +
+	"\x11checked_work_time\x18D \x01(\v2\x1a.google.protobuf.TimestampR\x0fcheckedWorkTimeB\v\n" +
 	"\t_sessionsB\x12\n" +
 	"\x10_queued_messages\"8\n" +
 	"\bPortTest\x12\x12\n" +
@@ -1366,21 +1376,22 @@ var file_roster_v1_assignment_proto_depIdxs = []int32{
 	17, // 16: roster.v1.ServiceReport.diagnosis:type_name -> roster.v1.Diagnosis
 	14, // 17: roster.v1.ServiceReport.start_duration:type_name -> google.protobuf.Duration
 	5,  // 18: roster.v1.ServiceReport.port_tests:type_name -> roster.v1.PortTest
-	2,  // 19: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
-	13, // 20: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
-	17, // 21: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
-	3,  // 22: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
-	7,  // 23: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	7,  // 24: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
-	8,  // 25: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
-	10, // 26: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
-	9,  // 27: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
-	11, // 28: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
-	27, // [27:29] is the sub-list for method output_type
-	25, // [25:27] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	13, // 19: roster.v1.ServiceReport.checked_work_time:type_name -> google.protobuf.Timestamp
+	2,  // 20: roster.v1.Notice.unknown:type_name -> roster.v1.Observed
+	13, // 21: roster.v1.Notice.happen_time:type_name -> google.protobuf.Timestamp
+	17, // 22: roster.v1.Notice.diagnosis:type_name -> roster.v1.Diagnosis
+	3,  // 23: roster.v1.NodeAssignments.assignments:type_name -> roster.v1.Assignment
+	7,  // 24: roster.v1.ListAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	7,  // 25: roster.v1.WatchAssignmentsResponse.nodes:type_name -> roster.v1.NodeAssignments
+	8,  // 26: roster.v1.AssignmentService.ListAssignments:input_type -> roster.v1.ListAssignmentsRequest
+	10, // 27: roster.v1.AssignmentService.WatchAssignments:input_type -> roster.v1.WatchAssignmentsRequest
+	9,  // 28: roster.v1.AssignmentService.ListAssignments:output_type -> roster.v1.ListAssignmentsResponse
+	11, // 29: roster.v1.AssignmentService.WatchAssignments:output_type -> roster.v1.WatchAssignmentsResponse
+	28, // [28:30] is the sub-list for method output_type
+	26, // [26:28] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_assignment_proto_init() }

@@ -148,7 +148,8 @@ const (
 	MaintenancePhase_MAINTENANCE_PHASE_UNSPECIFIED MaintenancePhase = 0
 	// Its turn has not come.
 	MaintenancePhase_MAINTENANCE_PHASE_PENDING MaintenancePhase = 1
-	// It is being drained, or it is empty and waits for the grant.
+	// It is being drained, or it is empty and waits for the grant. With no_drain,
+	// it only waits for the grant.
 	MaintenancePhase_MAINTENANCE_PHASE_DRAINING MaintenancePhase = 2
 	// The work is granted. Only a result, a resume or an abort ends this phase.
 	MaintenancePhase_MAINTENANCE_PHASE_WORKING MaintenancePhase = 3
@@ -339,7 +340,13 @@ type MaintenanceSettings struct {
 	// needs none. The command line then reports no_reboot. 0: there is none.
 	NoRebootCode uint32 `protobuf:"varint,7,opt,name=no_reboot_code,json=noRebootCode,proto3" json:"no_reboot_code,omitempty"`
 	// Nodes whose agents have a capability below 4 always wait.
-	Queue         MaintenanceQueue `protobuf:"varint,8,opt,name=queue,proto3,enum=roster.v1.MaintenanceQueue" json:"queue,omitempty"`
+	Queue MaintenanceQueue `protobuf:"varint,8,opt,name=queue,proto3,enum=roster.v1.MaintenanceQueue" json:"queue,omitempty"`
+	// The nodes serve during the work, and each must prove itself afterwards. Only
+	// for a command, and one node at a time. The default bake is 10 s. Needs schema 6.
+	NoDrain bool `protobuf:"varint,9,opt,name=no_drain,json=noDrain,proto3" json:"no_drain,omitempty"`
+	// Only with no_drain: the caller can undo its work. A node that fails is then in
+	// NextMaintenanceNodesResponse.undo_nodes, before the maintenance stops.
+	Undo          bool `protobuf:"varint,10,opt,name=undo,proto3" json:"undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -430,6 +437,20 @@ func (x *MaintenanceSettings) GetQueue() MaintenanceQueue {
 	return MaintenanceQueue_MAINTENANCE_QUEUE_UNSPECIFIED
 }
 
+func (x *MaintenanceSettings) GetNoDrain() bool {
+	if x != nil {
+		return x.NoDrain
+	}
+	return false
+}
+
+func (x *MaintenanceSettings) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
 // MaintenanceNode is one node of a maintenance.
 type MaintenanceNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -470,7 +491,10 @@ type MaintenanceNode struct {
 	AcceptedGrades map[string]Grade `protobuf:"bytes,16,rep,name=accepted_grades,json=acceptedGrades,proto3" json:"accepted_grades,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=roster.v1.Grade"`
 	// The pools in which it had a slot before its drain. It gets these slots back
 	// for its bake.
-	Pools         []string `protobuf:"bytes,17,rep,name=pools,proto3" json:"pools,omitempty"`
+	Pools []string `protobuf:"bytes,17,rep,name=pools,proto3" json:"pools,omitempty"`
+	// The failure for which its work is undone. While it is set, the phases from
+	// working on are those of the undo.
+	UndoCause     *Reason `protobuf:"bytes,18,opt,name=undo_cause,json=undoCause,proto3" json:"undo_cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -624,6 +648,13 @@ func (x *MaintenanceNode) GetPools() []string {
 	return nil
 }
 
+func (x *MaintenanceNode) GetUndoCause() *Reason {
+	if x != nil {
+		return x.UndoCause
+	}
+	return nil
+}
+
 // Maintenance is the cluster's one maintenance: the current one, or the last.
 type Maintenance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -652,6 +683,8 @@ type Maintenance struct {
 	// The evidence from outside that existed at the start, as SOURCE/NODE. It holds
 	// no step.
 	KnownEvidence []string `protobuf:"bytes,13,rep,name=known_evidence,json=knownEvidence,proto3" json:"known_evidence,omitempty"`
+	// See StartMaintenanceRequest.program. A resume replaces it.
+	Program       string `protobuf:"bytes,14,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -775,6 +808,13 @@ func (x *Maintenance) GetKnownEvidence() []string {
 		return x.KnownEvidence
 	}
 	return nil
+}
+
+func (x *Maintenance) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // The maintenance to plan.
@@ -951,7 +991,10 @@ type StartMaintenanceRequest struct {
 	Settings *MaintenanceSettings `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
 	Reason   string               `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// As in ResumeMaintenanceRequest, for the grants of an aborted maintenance.
-	TakeOver      bool `protobuf:"varint,5,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	TakeOver bool `protobuf:"varint,5,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	// The name of the program that the caller runs, for the events. Only its first
+	// word is stored, without folders.
+	Program       string `protobuf:"bytes,6,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1019,6 +1062,13 @@ func (x *StartMaintenanceRequest) GetTakeOver() bool {
 		return x.TakeOver
 	}
 	return false
+}
+
+func (x *StartMaintenanceRequest) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // The result of the change.
@@ -1225,8 +1275,11 @@ func (x *NextMaintenanceNodesRequest) GetLeave() bool {
 type NextMaintenanceNodesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Ids of the nodes that have a grant and no result yet.
-	Nodes         []string     `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	Maintenance   *Maintenance `protobuf:"bytes,2,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
+	Nodes       []string     `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Maintenance *Maintenance `protobuf:"bytes,2,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
+	// Ids of the nodes on which the caller must undo its work. It reports that
+	// result like any other.
+	UndoNodes     []string `protobuf:"bytes,3,rep,name=undo_nodes,json=undoNodes,proto3" json:"undo_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1271,6 +1324,13 @@ func (x *NextMaintenanceNodesResponse) GetNodes() []string {
 func (x *NextMaintenanceNodesResponse) GetMaintenance() *Maintenance {
 	if x != nil {
 		return x.Maintenance
+	}
+	return nil
+}
+
+func (x *NextMaintenanceNodesResponse) GetUndoNodes() []string {
+	if x != nil {
+		return x.UndoNodes
 	}
 	return nil
 }
@@ -1417,7 +1477,9 @@ type ResumeMaintenanceRequest struct {
 	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
 	// Take the grants of another user that have no result. The caller has made sure
 	// that the work on these nodes has ended.
-	TakeOver      bool `protobuf:"varint,3,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	TakeOver bool `protobuf:"varint,3,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	// As in StartMaintenanceRequest.
+	Program       string `protobuf:"bytes,4,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1471,6 +1533,13 @@ func (x *ResumeMaintenanceRequest) GetTakeOver() bool {
 		return x.TakeOver
 	}
 	return false
+}
+
+func (x *ResumeMaintenanceRequest) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // The result of the change.
@@ -1621,7 +1690,7 @@ var File_roster_v1_maintenance_proto protoreflect.FileDescriptor
 
 const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
-	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\x9c\x03\n" +
+	"\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\xcb\x03\n" +
 	"\x13MaintenanceSettings\x12.\n" +
 	"\x04work\x18\x01 \x01(\x0e2\x1a.roster.v1.MaintenanceWorkR\x04work\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12>\n" +
@@ -1631,7 +1700,10 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\n" +
 	"allow_stop\x18\x06 \x01(\bR\tallowStop\x12$\n" +
 	"\x0eno_reboot_code\x18\a \x01(\rR\fnoRebootCode\x121\n" +
-	"\x05queue\x18\b \x01(\x0e2\x1b.roster.v1.MaintenanceQueueR\x05queue\"\xbc\x06\n" +
+	"\x05queue\x18\b \x01(\x0e2\x1b.roster.v1.MaintenanceQueueR\x05queue\x12\x19\n" +
+	"\bno_drain\x18\t \x01(\bR\anoDrain\x12\x12\n" +
+	"\x04undo\x18\n" +
+	" \x01(\bR\x04undo\"\xee\x06\n" +
 	"\x0fMaintenanceNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\x05phase\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenancePhaseR\x05phase\x12;\n" +
@@ -1653,10 +1725,12 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"allow_stop\x18\x0e \x01(\bR\tallowStop\x12-\n" +
 	"\x12unchecked_services\x18\x0f \x03(\tR\x11uncheckedServices\x12W\n" +
 	"\x0faccepted_grades\x18\x10 \x03(\v2..roster.v1.MaintenanceNode.AcceptedGradesEntryR\x0eacceptedGrades\x12\x14\n" +
-	"\x05pools\x18\x11 \x03(\tR\x05pools\x1aS\n" +
+	"\x05pools\x18\x11 \x03(\tR\x05pools\x120\n" +
+	"\n" +
+	"undo_cause\x18\x12 \x01(\v2\x11.roster.v1.ReasonR\tundoCause\x1aS\n" +
 	"\x13AcceptedGradesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\x99\x04\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x10.roster.v1.GradeR\x05value:\x028\x01\"\xb3\x04\n" +
 	"\vMaintenance\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.roster.v1.MaintenanceStateR\x05state\x12:\n" +
@@ -1672,7 +1746,8 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\aaskTime\x12\x1c\n" +
 	"\tconnected\x18\v \x01(\bR\tconnected\x12\x16\n" +
 	"\x06voters\x18\f \x03(\tR\x06voters\x12%\n" +
-	"\x0eknown_evidence\x18\r \x03(\tR\rknownEvidence\"j\n" +
+	"\x0eknown_evidence\x18\r \x03(\tR\rknownEvidence\x12\x18\n" +
+	"\aprogram\x18\x0e \x01(\tR\aprogram\"j\n" +
 	"\x16PlanMaintenanceRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\"\x87\x03\n" +
@@ -1684,14 +1759,15 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\anotices\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\anotices\x12\x14\n" +
 	"\x05index\x18\x06 \x01(\x04R\x05index\x12\x18\n" +
 	"\aoutages\x18\a \x03(\tR\aoutages\x12F\n" +
-	"\x11expected_duration\x18\b \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\"\xbf\x01\n" +
+	"\x11expected_duration\x18\b \x01(\v2\x19.google.protobuf.DurationR\x10expectedDuration\"\xd9\x01\n" +
 	"\x17StartMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x03 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1b\n" +
-	"\ttake_over\x18\x05 \x01(\bR\btakeOver\",\n" +
+	"\ttake_over\x18\x05 \x01(\bR\btakeOver\x12\x18\n" +
+	"\aprogram\x18\x06 \x01(\tR\aprogram\",\n" +
 	"\x18StartMaintenanceResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\"-\n" +
 	"\x15GetMaintenanceRequest\x12\x14\n" +
@@ -1701,10 +1777,12 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"E\n" +
 	"\x1bNextMaintenanceNodesRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
-	"\x05leave\x18\x02 \x01(\bR\x05leave\"n\n" +
+	"\x05leave\x18\x02 \x01(\bR\x05leave\"\x8d\x01\n" +
 	"\x1cNextMaintenanceNodesResponse\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x128\n" +
-	"\vmaintenance\x18\x02 \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\"\xd1\x01\n" +
+	"\vmaintenance\x18\x02 \x01(\v2\x16.roster.v1.MaintenanceR\vmaintenance\x12\x1d\n" +
+	"\n" +
+	"undo_nodes\x18\x03 \x03(\tR\tundoNodes\"\xd1\x01\n" +
 	"\x1cReportMaintenanceNodeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x10\n" +
@@ -1714,12 +1792,13 @@ const file_roster_v1_maintenance_proto_rawDesc = "" +
 	"\x06detail\x18\x05 \x01(\tR\x06detail\x12\x1b\n" +
 	"\tno_reboot\x18\x06 \x01(\bR\bnoReboot\"5\n" +
 	"\x1dReportMaintenanceNodeResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"f\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x80\x01\n" +
 	"\x18ResumeMaintenanceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1b\n" +
-	"\ttake_over\x18\x03 \x01(\bR\btakeOver\"-\n" +
+	"\ttake_over\x18\x03 \x01(\bR\btakeOver\x12\x18\n" +
+	"\aprogram\x18\x04 \x01(\tR\aprogram\"-\n" +
 	"\x19ResumeMaintenanceResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\"P\n" +
 	"\x17AbortMaintenanceRequest\x12\x1d\n" +
@@ -1823,43 +1902,44 @@ var file_roster_v1_maintenance_proto_depIdxs = []int32{
 	25, // 10: roster.v1.MaintenanceNode.waiting:type_name -> roster.v1.Reason
 	3,  // 11: roster.v1.MaintenanceNode.outcome:type_name -> roster.v1.MaintenanceOutcome
 	22, // 12: roster.v1.MaintenanceNode.accepted_grades:type_name -> roster.v1.MaintenanceNode.AcceptedGradesEntry
-	1,  // 13: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
-	5,  // 14: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	6,  // 15: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
-	25, // 16: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
-	24, // 17: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
-	24, // 18: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
-	24, // 19: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
-	5,  // 20: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	5,  // 21: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
-	23, // 22: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
-	25, // 23: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
-	25, // 24: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
-	23, // 25: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
-	5,  // 26: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
-	7,  // 27: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
-	7,  // 28: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
-	3,  // 29: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
-	26, // 30: roster.v1.MaintenanceNode.AcceptedGradesEntry.value:type_name -> roster.v1.Grade
-	8,  // 31: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
-	10, // 32: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
-	12, // 33: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
-	14, // 34: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
-	16, // 35: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
-	18, // 36: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
-	20, // 37: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
-	9,  // 38: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
-	11, // 39: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
-	13, // 40: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
-	15, // 41: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
-	17, // 42: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
-	19, // 43: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
-	21, // 44: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
-	38, // [38:45] is the sub-list for method output_type
-	31, // [31:38] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	25, // 13: roster.v1.MaintenanceNode.undo_cause:type_name -> roster.v1.Reason
+	1,  // 14: roster.v1.Maintenance.state:type_name -> roster.v1.MaintenanceState
+	5,  // 15: roster.v1.Maintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	6,  // 16: roster.v1.Maintenance.nodes:type_name -> roster.v1.MaintenanceNode
+	25, // 17: roster.v1.Maintenance.reason:type_name -> roster.v1.Reason
+	24, // 18: roster.v1.Maintenance.create_time:type_name -> google.protobuf.Timestamp
+	24, // 19: roster.v1.Maintenance.end_time:type_name -> google.protobuf.Timestamp
+	24, // 20: roster.v1.Maintenance.ask_time:type_name -> google.protobuf.Timestamp
+	5,  // 21: roster.v1.PlanMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	5,  // 22: roster.v1.PlanMaintenanceResponse.settings:type_name -> roster.v1.MaintenanceSettings
+	23, // 23: roster.v1.PlanMaintenanceResponse.longest_duration:type_name -> google.protobuf.Duration
+	25, // 24: roster.v1.PlanMaintenanceResponse.obstacles:type_name -> roster.v1.Reason
+	25, // 25: roster.v1.PlanMaintenanceResponse.notices:type_name -> roster.v1.Reason
+	23, // 26: roster.v1.PlanMaintenanceResponse.expected_duration:type_name -> google.protobuf.Duration
+	5,  // 27: roster.v1.StartMaintenanceRequest.settings:type_name -> roster.v1.MaintenanceSettings
+	7,  // 28: roster.v1.GetMaintenanceResponse.maintenance:type_name -> roster.v1.Maintenance
+	7,  // 29: roster.v1.NextMaintenanceNodesResponse.maintenance:type_name -> roster.v1.Maintenance
+	3,  // 30: roster.v1.ReportMaintenanceNodeRequest.outcome:type_name -> roster.v1.MaintenanceOutcome
+	26, // 31: roster.v1.MaintenanceNode.AcceptedGradesEntry.value:type_name -> roster.v1.Grade
+	8,  // 32: roster.v1.MaintenanceService.PlanMaintenance:input_type -> roster.v1.PlanMaintenanceRequest
+	10, // 33: roster.v1.MaintenanceService.StartMaintenance:input_type -> roster.v1.StartMaintenanceRequest
+	12, // 34: roster.v1.MaintenanceService.GetMaintenance:input_type -> roster.v1.GetMaintenanceRequest
+	14, // 35: roster.v1.MaintenanceService.NextMaintenanceNodes:input_type -> roster.v1.NextMaintenanceNodesRequest
+	16, // 36: roster.v1.MaintenanceService.ReportMaintenanceNode:input_type -> roster.v1.ReportMaintenanceNodeRequest
+	18, // 37: roster.v1.MaintenanceService.ResumeMaintenance:input_type -> roster.v1.ResumeMaintenanceRequest
+	20, // 38: roster.v1.MaintenanceService.AbortMaintenance:input_type -> roster.v1.AbortMaintenanceRequest
+	9,  // 39: roster.v1.MaintenanceService.PlanMaintenance:output_type -> roster.v1.PlanMaintenanceResponse
+	11, // 40: roster.v1.MaintenanceService.StartMaintenance:output_type -> roster.v1.StartMaintenanceResponse
+	13, // 41: roster.v1.MaintenanceService.GetMaintenance:output_type -> roster.v1.GetMaintenanceResponse
+	15, // 42: roster.v1.MaintenanceService.NextMaintenanceNodes:output_type -> roster.v1.NextMaintenanceNodesResponse
+	17, // 43: roster.v1.MaintenanceService.ReportMaintenanceNode:output_type -> roster.v1.ReportMaintenanceNodeResponse
+	19, // 44: roster.v1.MaintenanceService.ResumeMaintenance:output_type -> roster.v1.ResumeMaintenanceResponse
+	21, // 45: roster.v1.MaintenanceService.AbortMaintenance:output_type -> roster.v1.AbortMaintenanceResponse
+	39, // [39:46] is the sub-list for method output_type
+	32, // [32:39] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_maintenance_proto_init() }

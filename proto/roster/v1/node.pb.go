@@ -1307,7 +1307,11 @@ type Unproven struct {
 	// A verifier can test it, so it gets no other clients until then.
 	AwaitsTest bool `protobuf:"varint,3,opt,name=awaits_test,json=awaitsTest,proto3" json:"awaits_test,omitempty"`
 	// Why its last test has failed. Null if none has.
-	Failure       *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	Failure *Reason `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The node was not drained for the change, so its daemons may have run on. Then
+	// change_time is the end of the work, once that has ended. Only the checks and
+	// sessions that began later count.
+	InPlace       bool `protobuf:"varint,5,opt,name=in_place,json=inPlace,proto3" json:"in_place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1368,6 +1372,13 @@ func (x *Unproven) GetFailure() *Reason {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *Unproven) GetInPlace() bool {
+	if x != nil {
+		return x.InPlace
+	}
+	return false
 }
 
 // Lists all nodes.
@@ -3195,7 +3206,10 @@ type CheckStopRequest struct {
 	// stopped.
 	Drain bool `protobuf:"varint,5,opt,name=drain,proto3" json:"drain,omitempty"`
 	// Allow it even if mail is queued on these nodes, because they will return.
-	KeepQueue     bool `protobuf:"varint,6,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
+	KeepQueue bool `protobuf:"varint,6,opt,name=keep_queue,json=keepQueue,proto3" json:"keep_queue,omitempty"`
+	// Answer for hosts that are drained and then removed, with their members. It
+	// excludes allow_stop and keep_queue.
+	Remove        bool `protobuf:"varint,7,opt,name=remove,proto3" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3272,6 +3286,13 @@ func (x *CheckStopRequest) GetKeepQueue() bool {
 	return false
 }
 
+func (x *CheckStopRequest) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
+}
+
 // The answer, computed from the state at one Raft index.
 type CheckStopResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3286,7 +3307,9 @@ type CheckStopResponse struct {
 	Index   uint64   `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
 	// Pools with `scale` whose remaining nodes would be above their target, and a
 	// maintenance's command that may run on the nodes. They do not change ok.
-	Warnings      []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []*Reason `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// With remove: the moves of queues that could begin now, the best first.
+	QueueMoves    []*PossibleQueueMove `protobuf:"bytes,7,rep,name=queue_moves,json=queueMoves,proto3" json:"queue_moves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3363,6 +3386,74 @@ func (x *CheckStopResponse) GetWarnings() []*Reason {
 	return nil
 }
 
+func (x *CheckStopResponse) GetQueueMoves() []*PossibleQueueMove {
+	if x != nil {
+		return x.QueueMoves
+	}
+	return nil
+}
+
+// PossibleQueueMove names a queue, and a node that can compare and take its mail.
+type PossibleQueueMove struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Daemon        string                 `protobuf:"bytes,2,opt,name=daemon,proto3" json:"daemon,omitempty"`
+	To            string                 `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PossibleQueueMove) Reset() {
+	*x = PossibleQueueMove{}
+	mi := &file_roster_v1_node_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PossibleQueueMove) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PossibleQueueMove) ProtoMessage() {}
+
+func (x *PossibleQueueMove) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_node_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PossibleQueueMove.ProtoReflect.Descriptor instead.
+func (*PossibleQueueMove) Descriptor() ([]byte, []int) {
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *PossibleQueueMove) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *PossibleQueueMove) GetDaemon() string {
+	if x != nil {
+		return x.Daemon
+	}
+	return ""
+}
+
+func (x *PossibleQueueMove) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
 // The node to remove.
 type RemoveNodeRequest struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -3370,13 +3461,16 @@ type RemoveNodeRequest struct {
 	Id                 string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	ExpectedGeneration *uint64                `protobuf:"varint,3,opt,name=expected_generation,json=expectedGeneration,proto3,oneof" json:"expected_generation,omitempty"`
 	Force              bool                   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Remove it also while it is up, but only if it is drained, and has no mail, no
+	// users and no local mailboxes. It excludes force. Needs schema 6.
+	Drained       bool `protobuf:"varint,5,opt,name=drained,proto3" json:"drained,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_roster_v1_node_proto_msgTypes[40]
+	mi := &file_roster_v1_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3482,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[40]
+	mi := &file_roster_v1_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3495,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{40}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoveNodeRequest) GetRequestId() string {
@@ -3432,6 +3526,13 @@ func (x *RemoveNodeRequest) GetForce() bool {
 	return false
 }
 
+func (x *RemoveNodeRequest) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
+}
+
 // The result of the change.
 type RemoveNodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3442,7 +3543,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_roster_v1_node_proto_msgTypes[41]
+	mi := &file_roster_v1_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3454,7 +3555,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_node_proto_msgTypes[41]
+	mi := &file_roster_v1_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3467,7 +3568,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_node_proto_rawDescGZIP(), []int{41}
+	return file_roster_v1_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RemoveNodeResponse) GetIndex() uint64 {
@@ -3615,14 +3716,15 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\bunproven\x18W \x03(\v2\x13.roster.v1.UnprovenR\bunproven\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xaf\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xca\x01\n" +
 	"\bUnproven\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12;\n" +
 	"\vchange_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"changeTime\x12\x1f\n" +
 	"\vawaits_test\x18\x03 \x01(\bR\n" +
 	"awaitsTest\x12+\n" +
-	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\"d\n" +
+	"\afailure\x18\x04 \x01(\v2\x11.roster.v1.ReasonR\afailure\x12\x19\n" +
+	"\bin_place\x18\x05 \x01(\bR\ainPlace\"d\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -3792,7 +3894,7 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xac\x01\n" +
+	"generation\"\xc4\x01\n" +
 	"\x10CheckStopRequest\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12\x18\n" +
 	"\amembers\x18\x02 \x03(\tR\amembers\x12\x14\n" +
@@ -3801,24 +3903,32 @@ const file_roster_v1_node_proto_rawDesc = "" +
 	"allow_stop\x18\x04 \x01(\bR\tallowStop\x12\x14\n" +
 	"\x05drain\x18\x05 \x01(\bR\x05drain\x12\x1d\n" +
 	"\n" +
-	"keep_queue\x18\x06 \x01(\bR\tkeepQueue\"\xa8\x02\n" +
+	"keep_queue\x18\x06 \x01(\bR\tkeepQueue\x12\x16\n" +
+	"\x06remove\x18\a \x01(\bR\x06remove\"\xe7\x02\n" +
 	"\x11CheckStopResponse\x12\x0e\n" +
 	"\x02ok\x18\x01 \x01(\bR\x02ok\x12+\n" +
 	"\areasons\x18\x02 \x03(\v2\x11.roster.v1.ReasonR\areasons\x12=\n" +
 	"\x05ready\x18\x03 \x03(\v2'.roster.v1.CheckStopResponse.ReadyEntryR\x05ready\x12\x18\n" +
 	"\amembers\x18\x04 \x03(\tR\amembers\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12-\n" +
-	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\x1a8\n" +
+	"\bwarnings\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\bwarnings\x12=\n" +
+	"\vqueue_moves\x18\a \x03(\v2\x1c.roster.v1.PossibleQueueMoveR\n" +
+	"queueMoves\x1a8\n" +
 	"\n" +
 	"ReadyEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xa6\x01\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"O\n" +
+	"\x11PossibleQueueMove\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06daemon\x18\x02 \x01(\tR\x06daemon\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\"\xc0\x01\n" +
 	"\x11RemoveNodeRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x03 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05forceB\x16\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\x12\x18\n" +
+	"\adrained\x18\x05 \x01(\bR\adrainedB\x16\n" +
 	"\x14_expected_generation\"*\n" +
 	"\x12RemoveNodeResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index*g\n" +
@@ -3873,7 +3983,7 @@ func file_roster_v1_node_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_roster_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_roster_v1_node_proto_goTypes = []any{
 	(NodeState)(0),                 // 0: roster.v1.NodeState
 	(ChangeMode)(0),                // 1: roster.v1.ChangeMode
@@ -3918,107 +4028,109 @@ var file_roster_v1_node_proto_goTypes = []any{
 	(*ReplaceNodeResponse)(nil),    // 40: roster.v1.ReplaceNodeResponse
 	(*CheckStopRequest)(nil),       // 41: roster.v1.CheckStopRequest
 	(*CheckStopResponse)(nil),      // 42: roster.v1.CheckStopResponse
-	(*RemoveNodeRequest)(nil),      // 43: roster.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),     // 44: roster.v1.RemoveNodeResponse
-	nil,                            // 45: roster.v1.NodeClaims.LabelsEntry
-	nil,                            // 46: roster.v1.NodeSettings.LabelsEntry
-	nil,                            // 47: roster.v1.Node.LabelsEntry
-	nil,                            // 48: roster.v1.UpdateNodeRequest.SetLabelsEntry
-	nil,                            // 49: roster.v1.CheckStopResponse.ReadyEntry
-	(*Endpoint)(nil),               // 50: roster.v1.Endpoint
-	(*timestamppb.Timestamp)(nil),  // 51: google.protobuf.Timestamp
-	(*Reason)(nil),                 // 52: roster.v1.Reason
-	(*Assignment)(nil),             // 53: roster.v1.Assignment
-	(*ServiceReport)(nil),          // 54: roster.v1.ServiceReport
-	(*DaemonReport)(nil),           // 55: roster.v1.DaemonReport
-	(*QueueMove)(nil),              // 56: roster.v1.QueueMove
-	(*ServiceHealth)(nil),          // 57: roster.v1.ServiceHealth
-	(*durationpb.Duration)(nil),    // 58: google.protobuf.Duration
+	(*PossibleQueueMove)(nil),      // 43: roster.v1.PossibleQueueMove
+	(*RemoveNodeRequest)(nil),      // 44: roster.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),     // 45: roster.v1.RemoveNodeResponse
+	nil,                            // 46: roster.v1.NodeClaims.LabelsEntry
+	nil,                            // 47: roster.v1.NodeSettings.LabelsEntry
+	nil,                            // 48: roster.v1.Node.LabelsEntry
+	nil,                            // 49: roster.v1.UpdateNodeRequest.SetLabelsEntry
+	nil,                            // 50: roster.v1.CheckStopResponse.ReadyEntry
+	(*Endpoint)(nil),               // 51: roster.v1.Endpoint
+	(*timestamppb.Timestamp)(nil),  // 52: google.protobuf.Timestamp
+	(*Reason)(nil),                 // 53: roster.v1.Reason
+	(*Assignment)(nil),             // 54: roster.v1.Assignment
+	(*ServiceReport)(nil),          // 55: roster.v1.ServiceReport
+	(*DaemonReport)(nil),           // 56: roster.v1.DaemonReport
+	(*QueueMove)(nil),              // 57: roster.v1.QueueMove
+	(*ServiceHealth)(nil),          // 58: roster.v1.ServiceHealth
+	(*durationpb.Duration)(nil),    // 59: google.protobuf.Duration
 }
 var file_roster_v1_node_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.ServiceClaim.change_mode:type_name -> roster.v1.ChangeMode
-	50, // 1: roster.v1.ServiceClaim.endpoints:type_name -> roster.v1.Endpoint
-	45, // 2: roster.v1.NodeClaims.labels:type_name -> roster.v1.NodeClaims.LabelsEntry
+	51, // 1: roster.v1.ServiceClaim.endpoints:type_name -> roster.v1.Endpoint
+	46, // 2: roster.v1.NodeClaims.labels:type_name -> roster.v1.NodeClaims.LabelsEntry
 	3,  // 3: roster.v1.NodeClaims.services:type_name -> roster.v1.ServiceClaim
 	2,  // 4: roster.v1.NodeClaims.mode:type_name -> roster.v1.AgentMode
-	51, // 5: roster.v1.NodeDrain.create_time:type_name -> google.protobuf.Timestamp
-	51, // 6: roster.v1.NodeDrain.deadline_time:type_name -> google.protobuf.Timestamp
-	52, // 7: roster.v1.NodeDrain.reason:type_name -> roster.v1.Reason
-	51, // 8: roster.v1.Backoff.last_failure_time:type_name -> google.protobuf.Timestamp
-	52, // 9: roster.v1.Backoff.reason:type_name -> roster.v1.Reason
-	46, // 10: roster.v1.NodeSettings.labels:type_name -> roster.v1.NodeSettings.LabelsEntry
-	52, // 11: roster.v1.NodeSettings.cordon_reason:type_name -> roster.v1.Reason
+	52, // 5: roster.v1.NodeDrain.create_time:type_name -> google.protobuf.Timestamp
+	52, // 6: roster.v1.NodeDrain.deadline_time:type_name -> google.protobuf.Timestamp
+	53, // 7: roster.v1.NodeDrain.reason:type_name -> roster.v1.Reason
+	52, // 8: roster.v1.Backoff.last_failure_time:type_name -> google.protobuf.Timestamp
+	53, // 9: roster.v1.Backoff.reason:type_name -> roster.v1.Reason
+	47, // 10: roster.v1.NodeSettings.labels:type_name -> roster.v1.NodeSettings.LabelsEntry
+	53, // 11: roster.v1.NodeSettings.cordon_reason:type_name -> roster.v1.Reason
 	5,  // 12: roster.v1.NodeSettings.drain:type_name -> roster.v1.NodeDrain
-	51, // 13: roster.v1.SecondAgent.refuse_time:type_name -> google.protobuf.Timestamp
+	52, // 13: roster.v1.SecondAgent.refuse_time:type_name -> google.protobuf.Timestamp
 	4,  // 14: roster.v1.Node.claims:type_name -> roster.v1.NodeClaims
 	8,  // 15: roster.v1.Node.settings:type_name -> roster.v1.NodeSettings
-	47, // 16: roster.v1.Node.labels:type_name -> roster.v1.Node.LabelsEntry
+	48, // 16: roster.v1.Node.labels:type_name -> roster.v1.Node.LabelsEntry
 	0,  // 17: roster.v1.Node.state:type_name -> roster.v1.NodeState
-	51, // 18: roster.v1.Node.state_change_time:type_name -> google.protobuf.Timestamp
-	53, // 19: roster.v1.Node.assignments:type_name -> roster.v1.Assignment
-	54, // 20: roster.v1.Node.reports:type_name -> roster.v1.ServiceReport
-	51, // 21: roster.v1.Node.register_time:type_name -> google.protobuf.Timestamp
+	52, // 18: roster.v1.Node.state_change_time:type_name -> google.protobuf.Timestamp
+	54, // 19: roster.v1.Node.assignments:type_name -> roster.v1.Assignment
+	55, // 20: roster.v1.Node.reports:type_name -> roster.v1.ServiceReport
+	52, // 21: roster.v1.Node.register_time:type_name -> google.protobuf.Timestamp
 	2,  // 22: roster.v1.Node.mode:type_name -> roster.v1.AgentMode
-	51, // 23: roster.v1.Node.return_time:type_name -> google.protobuf.Timestamp
+	52, // 23: roster.v1.Node.return_time:type_name -> google.protobuf.Timestamp
 	6,  // 24: roster.v1.Node.backoffs:type_name -> roster.v1.Backoff
 	7,  // 25: roster.v1.Node.ahead:type_name -> roster.v1.SetVersion
 	7,  // 26: roster.v1.Node.supersedes:type_name -> roster.v1.SetVersion
 	9,  // 27: roster.v1.Node.second_agent:type_name -> roster.v1.SecondAgent
-	55, // 28: roster.v1.Node.daemons:type_name -> roster.v1.DaemonReport
-	56, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
+	56, // 28: roster.v1.Node.daemons:type_name -> roster.v1.DaemonReport
+	57, // 29: roster.v1.Node.queue_move:type_name -> roster.v1.QueueMove
 	11, // 30: roster.v1.Node.unproven:type_name -> roster.v1.Unproven
-	51, // 31: roster.v1.Unproven.change_time:type_name -> google.protobuf.Timestamp
-	52, // 32: roster.v1.Unproven.failure:type_name -> roster.v1.Reason
+	52, // 31: roster.v1.Unproven.change_time:type_name -> google.protobuf.Timestamp
+	53, // 32: roster.v1.Unproven.failure:type_name -> roster.v1.Reason
 	10, // 33: roster.v1.ListNodesResponse.nodes:type_name -> roster.v1.Node
 	10, // 34: roster.v1.GetNodeResponse.node:type_name -> roster.v1.Node
-	57, // 35: roster.v1.GetNodeResponse.health:type_name -> roster.v1.ServiceHealth
+	58, // 35: roster.v1.GetNodeResponse.health:type_name -> roster.v1.ServiceHealth
 	10, // 36: roster.v1.WatchNodesResponse.nodes:type_name -> roster.v1.Node
-	48, // 37: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
+	49, // 37: roster.v1.UpdateNodeRequest.set_labels:type_name -> roster.v1.UpdateNodeRequest.SetLabelsEntry
 	18, // 38: roster.v1.UpdateNodesRequest.updates:type_name -> roster.v1.UpdateNodeRequest
 	22, // 39: roster.v1.UpdateNodesResponse.results:type_name -> roster.v1.UpdateNodesResult
-	58, // 40: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
-	52, // 41: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
-	52, // 42: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
-	52, // 43: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
-	49, // 44: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
-	52, // 45: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
-	12, // 46: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
-	14, // 47: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
-	16, // 48: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
-	18, // 49: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
-	20, // 50: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
-	23, // 51: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
-	25, // 52: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
-	43, // 53: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
-	27, // 54: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
-	29, // 55: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
-	31, // 56: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
-	33, // 57: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
-	35, // 58: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
-	37, // 59: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
-	39, // 60: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
-	41, // 61: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
-	13, // 62: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
-	15, // 63: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
-	17, // 64: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
-	19, // 65: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
-	21, // 66: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
-	24, // 67: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
-	26, // 68: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
-	44, // 69: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
-	28, // 70: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
-	30, // 71: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
-	32, // 72: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
-	34, // 73: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
-	36, // 74: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
-	38, // 75: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
-	40, // 76: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
-	42, // 77: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
-	62, // [62:78] is the sub-list for method output_type
-	46, // [46:62] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	59, // 40: roster.v1.DrainNodeRequest.timeout:type_name -> google.protobuf.Duration
+	53, // 41: roster.v1.DrainNodeResponse.notices:type_name -> roster.v1.Reason
+	53, // 42: roster.v1.DrainNodeResponse.warnings:type_name -> roster.v1.Reason
+	53, // 43: roster.v1.CheckStopResponse.reasons:type_name -> roster.v1.Reason
+	50, // 44: roster.v1.CheckStopResponse.ready:type_name -> roster.v1.CheckStopResponse.ReadyEntry
+	53, // 45: roster.v1.CheckStopResponse.warnings:type_name -> roster.v1.Reason
+	43, // 46: roster.v1.CheckStopResponse.queue_moves:type_name -> roster.v1.PossibleQueueMove
+	12, // 47: roster.v1.NodeService.ListNodes:input_type -> roster.v1.ListNodesRequest
+	14, // 48: roster.v1.NodeService.GetNode:input_type -> roster.v1.GetNodeRequest
+	16, // 49: roster.v1.NodeService.WatchNodes:input_type -> roster.v1.WatchNodesRequest
+	18, // 50: roster.v1.NodeService.UpdateNode:input_type -> roster.v1.UpdateNodeRequest
+	20, // 51: roster.v1.NodeService.UpdateNodes:input_type -> roster.v1.UpdateNodesRequest
+	23, // 52: roster.v1.NodeService.CordonNode:input_type -> roster.v1.CordonNodeRequest
+	25, // 53: roster.v1.NodeService.UncordonNode:input_type -> roster.v1.UncordonNodeRequest
+	44, // 54: roster.v1.NodeService.RemoveNode:input_type -> roster.v1.RemoveNodeRequest
+	27, // 55: roster.v1.NodeService.DrainNode:input_type -> roster.v1.DrainNodeRequest
+	29, // 56: roster.v1.NodeService.UndrainNode:input_type -> roster.v1.UndrainNodeRequest
+	31, // 57: roster.v1.NodeService.ActivateNode:input_type -> roster.v1.ActivateNodeRequest
+	33, // 58: roster.v1.NodeService.DeactivateNode:input_type -> roster.v1.DeactivateNodeRequest
+	35, // 59: roster.v1.NodeService.AdoptNode:input_type -> roster.v1.AdoptNodeRequest
+	37, // 60: roster.v1.NodeService.RetryNode:input_type -> roster.v1.RetryNodeRequest
+	39, // 61: roster.v1.NodeService.ReplaceNode:input_type -> roster.v1.ReplaceNodeRequest
+	41, // 62: roster.v1.NodeService.CheckStop:input_type -> roster.v1.CheckStopRequest
+	13, // 63: roster.v1.NodeService.ListNodes:output_type -> roster.v1.ListNodesResponse
+	15, // 64: roster.v1.NodeService.GetNode:output_type -> roster.v1.GetNodeResponse
+	17, // 65: roster.v1.NodeService.WatchNodes:output_type -> roster.v1.WatchNodesResponse
+	19, // 66: roster.v1.NodeService.UpdateNode:output_type -> roster.v1.UpdateNodeResponse
+	21, // 67: roster.v1.NodeService.UpdateNodes:output_type -> roster.v1.UpdateNodesResponse
+	24, // 68: roster.v1.NodeService.CordonNode:output_type -> roster.v1.CordonNodeResponse
+	26, // 69: roster.v1.NodeService.UncordonNode:output_type -> roster.v1.UncordonNodeResponse
+	45, // 70: roster.v1.NodeService.RemoveNode:output_type -> roster.v1.RemoveNodeResponse
+	28, // 71: roster.v1.NodeService.DrainNode:output_type -> roster.v1.DrainNodeResponse
+	30, // 72: roster.v1.NodeService.UndrainNode:output_type -> roster.v1.UndrainNodeResponse
+	32, // 73: roster.v1.NodeService.ActivateNode:output_type -> roster.v1.ActivateNodeResponse
+	34, // 74: roster.v1.NodeService.DeactivateNode:output_type -> roster.v1.DeactivateNodeResponse
+	36, // 75: roster.v1.NodeService.AdoptNode:output_type -> roster.v1.AdoptNodeResponse
+	38, // 76: roster.v1.NodeService.RetryNode:output_type -> roster.v1.RetryNodeResponse
+	40, // 77: roster.v1.NodeService.ReplaceNode:output_type -> roster.v1.ReplaceNodeResponse
+	42, // 78: roster.v1.NodeService.CheckStop:output_type -> roster.v1.CheckStopResponse
+	63, // [63:79] is the sub-list for method output_type
+	47, // [47:63] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_node_proto_init() }
@@ -4044,14 +4156,14 @@ func file_roster_v1_node_proto_init() {
 	file_roster_v1_node_proto_msgTypes[32].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[34].OneofWrappers = []any{}
 	file_roster_v1_node_proto_msgTypes[36].OneofWrappers = []any{}
-	file_roster_v1_node_proto_msgTypes[40].OneofWrappers = []any{}
+	file_roster_v1_node_proto_msgTypes[41].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_node_proto_rawDesc), len(file_roster_v1_node_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -20,7 +20,8 @@ func (x *ServiceReport) SameState(y *ServiceReport) bool {
 	}
 	return x.GetState() == y.GetState() && x.GetPid() == y.GetPid() && x.GetCertificate() == y.GetCertificate() && flags(x) == flags(y) &&
 		x.GetTooFewNodes() == y.GetTooFewNodes() && x.GetStartDuration().AsDuration() == y.GetStartDuration().AsDuration() &&
-		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult) && x.SamePortTests(y)
+		slices.EqualFunc(x.GetSignals(), y.GetSignals(), sameResult) && x.SamePortTests(y) &&
+		x.GetCheckedWorkTime().AsTime().Equal(y.GetCheckedWorkTime().AsTime())
 }
 
 // SamePortTests reports whether two reports have the same results for silent nodes.

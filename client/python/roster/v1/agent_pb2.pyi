@@ -455,6 +455,7 @@ class HeartbeatAck(google.protobuf.message.Message):
     NEEDED_FIELD_NUMBER: builtins.int
     WATCH_FIELD_NUMBER: builtins.int
     AWAITS_TEST_FIELD_NUMBER: builtins.int
+    WORK_TIME_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     has_leader: builtins.bool
     """False while the member knows of no leader."""
@@ -608,6 +609,13 @@ class HeartbeatAck(google.protobuf.message.Message):
         has tested them. Their ports stay open. This lasts like `refused`.
         """
         pass
+    @property
+    def work_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
+        """The newest Unproven.change_time of the node with in_place, or null. For a new
+        value, the agent forgets earlier sessions and runs its checks at once; see
+        ServiceReport.checked_work_time.
+        """
+        pass
     def __init__(self,
         *,
         sequence: builtins.int = ...,
@@ -641,9 +649,10 @@ class HeartbeatAck(google.protobuf.message.Message):
         needed: typing.Optional[typing.Iterable[typing.Text]] = ...,
         watch: typing.Optional[global___PortWatch] = ...,
         awaits_test: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        work_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","awaits_test",b"awaits_test","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch","work_time",b"work_time"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","awaits_test",b"awaits_test","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights","work_time",b"work_time"]) -> None: ...
 global___HeartbeatAck = HeartbeatAck
 
 class PortWatch(google.protobuf.message.Message):

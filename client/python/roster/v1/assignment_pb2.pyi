@@ -272,6 +272,7 @@ class ServiceReport(google.protobuf.message.Message):
     UNSTEADY_FIELD_NUMBER: builtins.int
     TOO_FEW_NODES_FIELD_NUMBER: builtins.int
     PORT_TESTS_FIELD_NUMBER: builtins.int
+    CHECKED_WORK_TIME_FIELD_NUMBER: builtins.int
     service: typing.Text
     state: global___ServiceState.ValueType
     @property
@@ -372,6 +373,10 @@ class ServiceReport(google.protobuf.message.Message):
     def port_tests(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___PortTest]:
         """The results for the silent nodes in HeartbeatAck.watch, sorted by node."""
         pass
+    @property
+    def checked_work_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
+        """The last HeartbeatAck.work_time after which all its checks have been repeated."""
+        pass
     def __init__(self,
         *,
         service: typing.Text = ...,
@@ -400,9 +405,10 @@ class ServiceReport(google.protobuf.message.Message):
         unsteady: builtins.bool = ...,
         too_few_nodes: builtins.int = ...,
         port_tests: typing.Optional[typing.Iterable[global___PortTest]] = ...,
+        checked_work_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","change_time",b"change_time","diagnosis",b"diagnosis","queued_messages",b"queued_messages","retry_time",b"retry_time","sessions",b"sessions","start_duration",b"start_duration"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","certificate",b"certificate","change_time",b"change_time","check_failed",b"check_failed","check_failed_long",b"check_failed_long","daemon_stopped",b"daemon_stopped","detail",b"detail","diagnosis",b"diagnosis","gone",b"gone","notices",b"notices","pid",b"pid","port_closed",b"port_closed","port_tests",b"port_tests","queue_kept",b"queue_kept","queued_messages",b"queued_messages","refuses_clients",b"refuses_clients","retry_time",b"retry_time","service",b"service","sessions",b"sessions","signals",b"signals","standby",b"standby","start_duration",b"start_duration","state",b"state","too_few_nodes",b"too_few_nodes","unchecked",b"unchecked","unplaced",b"unplaced","unsteady",b"unsteady"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","change_time",b"change_time","checked_work_time",b"checked_work_time","diagnosis",b"diagnosis","queued_messages",b"queued_messages","retry_time",b"retry_time","sessions",b"sessions","start_duration",b"start_duration"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_queued_messages",b"_queued_messages","_sessions",b"_sessions","certificate",b"certificate","change_time",b"change_time","check_failed",b"check_failed","check_failed_long",b"check_failed_long","checked_work_time",b"checked_work_time","daemon_stopped",b"daemon_stopped","detail",b"detail","diagnosis",b"diagnosis","gone",b"gone","notices",b"notices","pid",b"pid","port_closed",b"port_closed","port_tests",b"port_tests","queue_kept",b"queue_kept","queued_messages",b"queued_messages","refuses_clients",b"refuses_clients","retry_time",b"retry_time","service",b"service","sessions",b"sessions","signals",b"signals","standby",b"standby","start_duration",b"start_duration","state",b"state","too_few_nodes",b"too_few_nodes","unchecked",b"unchecked","unplaced",b"unplaced","unsteady",b"unsteady"]) -> None: ...
     @typing.overload
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_queued_messages",b"_queued_messages"]) -> typing.Optional[typing_extensions.Literal["queued_messages"]]: ...
     @typing.overload

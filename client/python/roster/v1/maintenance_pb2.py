@@ -17,7 +17,7 @@ from roster.v1 import health_pb2 as roster_dot_v1_dot_health__pb2
 from roster.v1 import reason_pb2 as roster_dot_v1_dot_reason__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\xc1\x02\n\x13MaintenanceSettings\x12(\n\x04work\x18\x01 \x01(\x0e\x32\x1a.roster.v1.MaintenanceWork\x12\x11\n\tmax_nodes\x18\x02 \x01(\r\x12\x30\n\rbake_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\rdrain_timeout\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x31\n\x0ereturn_timeout\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x12\n\nallow_stop\x18\x06 \x01(\x08\x12\x16\n\x0eno_reboot_code\x18\x07 \x01(\r\x12*\n\x05queue\x18\x08 \x01(\x0e\x32\x1b.roster.v1.MaintenanceQueue\"\x80\x05\n\x0fMaintenanceNode\x12\x0c\n\x04node\x18\x01 \x01(\t\x12*\n\x05phase\x18\x02 \x01(\x0e\x32\x1b.roster.v1.MaintenancePhase\x12/\n\x0b\x63hange_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdeadline_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12.\n\nready_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x07\x66\x61ilure\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07waiting\x18\x07 \x01(\x0b\x32\x11.roster.v1.Reason\x12\x0f\n\x07members\x18\x08 \x03(\t\x12\x0f\n\x07\x62oot_id\x18\t \x01(\t\x12.\n\x07outcome\x18\n \x01(\x0e\x32\x1d.roster.v1.MaintenanceOutcome\x12\x10\n\x08rebooted\x18\x0b \x01(\x08\x12\x0f\n\x07overdue\x18\x0c \x01(\x08\x12\x11\n\tno_reboot\x18\r \x01(\x08\x12\x12\n\nallow_stop\x18\x0e \x01(\x08\x12\x1a\n\x12unchecked_services\x18\x0f \x03(\t\x12G\n\x0f\x61\x63\x63\x65pted_grades\x18\x10 \x03(\x0b\x32..roster.v1.MaintenanceNode.AcceptedGradesEntry\x12\r\n\x05pools\x18\x11 \x03(\t\x1aG\n\x13\x41\x63\x63\x65ptedGradesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x1f\n\x05value\x18\x02 \x01(\x0e\x32\x10.roster.v1.Grade:\x02\x38\x01\"\xa9\x03\n\x0bMaintenance\x12\n\n\x02id\x18\x01 \x01(\x04\x12*\n\x05state\x18\x02 \x01(\x0e\x32\x1b.roster.v1.MaintenanceState\x12\x30\n\x08settings\x18\x03 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12)\n\x05nodes\x18\x04 \x03(\x0b\x32\x1a.roster.v1.MaintenanceNode\x12\r\n\x05\x61\x63tor\x18\x05 \x01(\t\x12!\n\x06reason\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12/\n\x0b\x63reate_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0b\n\x03run\x18\t \x01(\x04\x12,\n\x08\x61sk_time\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tconnected\x18\x0b \x01(\x08\x12\x0e\n\x06voters\x18\x0c \x03(\t\x12\x16\n\x0eknown_evidence\x18\r \x03(\t\"Y\n\x16PlanMaintenanceRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x30\n\x08settings\x18\x02 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\"\xaf\x02\n\x17PlanMaintenanceResponse\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x30\n\x08settings\x18\x02 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12\x33\n\x10longest_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12$\n\tobstacles\x18\x04 \x03(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07notices\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12\r\n\x05index\x18\x06 \x01(\x04\x12\x0f\n\x07outages\x18\x07 \x03(\t\x12\x34\n\x11\x65xpected_duration\x18\x08 \x01(\x0b\x32\x19.google.protobuf.Duration\"\x91\x01\n\x17StartMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\r\n\x05nodes\x18\x02 \x03(\t\x12\x30\n\x08settings\x18\x03 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12\x0e\n\x06reason\x18\x04 \x01(\t\x12\x11\n\ttake_over\x18\x05 \x01(\x08\"\'\n\x18StartMaintenanceResponse\x12\x0b\n\x03run\x18\x01 \x01(\x04\"&\n\x15GetMaintenanceRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"T\n\x16GetMaintenanceResponse\x12+\n\x0bmaintenance\x18\x01 \x01(\x0b\x32\x16.roster.v1.Maintenance\x12\r\n\x05index\x18\x02 \x01(\x04\"9\n\x1bNextMaintenanceNodesRequest\x12\x0b\n\x03run\x18\x01 \x01(\x04\x12\r\n\x05leave\x18\x02 \x01(\x08\"Z\n\x1cNextMaintenanceNodesResponse\x12\r\n\x05nodes\x18\x01 \x03(\t\x12+\n\x0bmaintenance\x18\x02 \x01(\x0b\x32\x16.roster.v1.Maintenance\"\xa0\x01\n\x1cReportMaintenanceNodeRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0b\n\x03run\x18\x02 \x01(\x04\x12\x0c\n\x04node\x18\x03 \x01(\t\x12.\n\x07outcome\x18\x04 \x01(\x0e\x32\x1d.roster.v1.MaintenanceOutcome\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\t\x12\x11\n\tno_reboot\x18\x06 \x01(\x08\".\n\x1dReportMaintenanceNodeResponse\x12\r\n\x05index\x18\x01 \x01(\x04\"M\n\x18ResumeMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x04\x12\x11\n\ttake_over\x18\x03 \x01(\x08\"(\n\x19ResumeMaintenanceResponse\x12\x0b\n\x03run\x18\x01 \x01(\x04\"=\n\x17\x41\x62ortMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0e\n\x06reason\x18\x02 \x01(\t\")\n\x18\x41\x62ortMaintenanceResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x8c\x01\n\x0fMaintenanceWork\x12 \n\x1cMAINTENANCE_WORK_UNSPECIFIED\x10\x00\x12\x1c\n\x18MAINTENANCE_WORK_RESTART\x10\x01\x12\x1c\n\x18MAINTENANCE_WORK_COMMAND\x10\x02\x12\x1b\n\x17MAINTENANCE_WORK_REBOOT\x10\x03*\xae\x01\n\x10MaintenanceState\x12!\n\x1dMAINTENANCE_STATE_UNSPECIFIED\x10\x00\x12\x1d\n\x19MAINTENANCE_STATE_RUNNING\x10\x01\x12\x1d\n\x19MAINTENANCE_STATE_STOPPED\x10\x02\x12\x1a\n\x16MAINTENANCE_STATE_DONE\x10\x03\x12\x1d\n\x19MAINTENANCE_STATE_ABORTED\x10\x04*\xee\x01\n\x10MaintenancePhase\x12!\n\x1dMAINTENANCE_PHASE_UNSPECIFIED\x10\x00\x12\x1d\n\x19MAINTENANCE_PHASE_PENDING\x10\x01\x12\x1e\n\x1aMAINTENANCE_PHASE_DRAINING\x10\x02\x12\x1d\n\x19MAINTENANCE_PHASE_WORKING\x10\x03\x12\x1f\n\x1bMAINTENANCE_PHASE_RETURNING\x10\x04\x12\x1c\n\x18MAINTENANCE_PHASE_BAKING\x10\x05\x12\x1a\n\x16MAINTENANCE_PHASE_DONE\x10\x06*\xa2\x01\n\x12MaintenanceOutcome\x12#\n\x1fMAINTENANCE_OUTCOME_UNSPECIFIED\x10\x00\x12!\n\x1dMAINTENANCE_OUTCOME_SUCCEEDED\x10\x01\x12\x1e\n\x1aMAINTENANCE_OUTCOME_FAILED\x10\x02\x12$\n MAINTENANCE_OUTCOME_DISCONNECTED\x10\x03*\x89\x01\n\x10MaintenanceQueue\x12!\n\x1dMAINTENANCE_QUEUE_UNSPECIFIED\x10\x00\x12\x1a\n\x16MAINTENANCE_QUEUE_WAIT\x10\x01\x12\x1a\n\x16MAINTENANCE_QUEUE_KEEP\x10\x02\x12\x1a\n\x16MAINTENANCE_QUEUE_MOVE\x10\x03\x32\xc3\x05\n\x12MaintenanceService\x12]\n\x0fPlanMaintenance\x12!.roster.v1.PlanMaintenanceRequest\x1a\".roster.v1.PlanMaintenanceResponse\"\x03\x90\x02\x01\x12[\n\x10StartMaintenance\x12\".roster.v1.StartMaintenanceRequest\x1a#.roster.v1.StartMaintenanceResponse\x12Z\n\x0eGetMaintenance\x12 .roster.v1.GetMaintenanceRequest\x1a!.roster.v1.GetMaintenanceResponse\"\x03\x90\x02\x01\x12l\n\x14NextMaintenanceNodes\x12&.roster.v1.NextMaintenanceNodesRequest\x1a\'.roster.v1.NextMaintenanceNodesResponse\"\x03\x90\x02\x02\x12j\n\x15ReportMaintenanceNode\x12\'.roster.v1.ReportMaintenanceNodeRequest\x1a(.roster.v1.ReportMaintenanceNodeResponse\x12^\n\x11ResumeMaintenance\x12#.roster.v1.ResumeMaintenanceRequest\x1a$.roster.v1.ResumeMaintenanceResponse\x12[\n\x10\x41\x62ortMaintenance\x12\".roster.v1.AbortMaintenanceRequest\x1a#.roster.v1.AbortMaintenanceResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1broster/v1/maintenance.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/health.proto\x1a\x16roster/v1/reason.proto\"\xe1\x02\n\x13MaintenanceSettings\x12(\n\x04work\x18\x01 \x01(\x0e\x32\x1a.roster.v1.MaintenanceWork\x12\x11\n\tmax_nodes\x18\x02 \x01(\r\x12\x30\n\rbake_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x30\n\rdrain_timeout\x18\x04 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x31\n\x0ereturn_timeout\x18\x05 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x12\n\nallow_stop\x18\x06 \x01(\x08\x12\x16\n\x0eno_reboot_code\x18\x07 \x01(\r\x12*\n\x05queue\x18\x08 \x01(\x0e\x32\x1b.roster.v1.MaintenanceQueue\x12\x10\n\x08no_drain\x18\t \x01(\x08\x12\x0c\n\x04undo\x18\n \x01(\x08\"\xa7\x05\n\x0fMaintenanceNode\x12\x0c\n\x04node\x18\x01 \x01(\t\x12*\n\x05phase\x18\x02 \x01(\x0e\x32\x1b.roster.v1.MaintenancePhase\x12/\n\x0b\x63hange_time\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x31\n\rdeadline_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12.\n\nready_time\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\"\n\x07\x66\x61ilure\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07waiting\x18\x07 \x01(\x0b\x32\x11.roster.v1.Reason\x12\x0f\n\x07members\x18\x08 \x03(\t\x12\x0f\n\x07\x62oot_id\x18\t \x01(\t\x12.\n\x07outcome\x18\n \x01(\x0e\x32\x1d.roster.v1.MaintenanceOutcome\x12\x10\n\x08rebooted\x18\x0b \x01(\x08\x12\x0f\n\x07overdue\x18\x0c \x01(\x08\x12\x11\n\tno_reboot\x18\r \x01(\x08\x12\x12\n\nallow_stop\x18\x0e \x01(\x08\x12\x1a\n\x12unchecked_services\x18\x0f \x03(\t\x12G\n\x0f\x61\x63\x63\x65pted_grades\x18\x10 \x03(\x0b\x32..roster.v1.MaintenanceNode.AcceptedGradesEntry\x12\r\n\x05pools\x18\x11 \x03(\t\x12%\n\nundo_cause\x18\x12 \x01(\x0b\x32\x11.roster.v1.Reason\x1aG\n\x13\x41\x63\x63\x65ptedGradesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x1f\n\x05value\x18\x02 \x01(\x0e\x32\x10.roster.v1.Grade:\x02\x38\x01\"\xba\x03\n\x0bMaintenance\x12\n\n\x02id\x18\x01 \x01(\x04\x12*\n\x05state\x18\x02 \x01(\x0e\x32\x1b.roster.v1.MaintenanceState\x12\x30\n\x08settings\x18\x03 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12)\n\x05nodes\x18\x04 \x03(\x0b\x32\x1a.roster.v1.MaintenanceNode\x12\r\n\x05\x61\x63tor\x18\x05 \x01(\t\x12!\n\x06reason\x18\x06 \x01(\x0b\x32\x11.roster.v1.Reason\x12/\n\x0b\x63reate_time\x18\x07 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08\x65nd_time\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0b\n\x03run\x18\t \x01(\x04\x12,\n\x08\x61sk_time\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tconnected\x18\x0b \x01(\x08\x12\x0e\n\x06voters\x18\x0c \x03(\t\x12\x16\n\x0eknown_evidence\x18\r \x03(\t\x12\x0f\n\x07program\x18\x0e \x01(\t\"Y\n\x16PlanMaintenanceRequest\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x30\n\x08settings\x18\x02 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\"\xaf\x02\n\x17PlanMaintenanceResponse\x12\r\n\x05nodes\x18\x01 \x03(\t\x12\x30\n\x08settings\x18\x02 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12\x33\n\x10longest_duration\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\x12$\n\tobstacles\x18\x04 \x03(\x0b\x32\x11.roster.v1.Reason\x12\"\n\x07notices\x18\x05 \x03(\x0b\x32\x11.roster.v1.Reason\x12\r\n\x05index\x18\x06 \x01(\x04\x12\x0f\n\x07outages\x18\x07 \x03(\t\x12\x34\n\x11\x65xpected_duration\x18\x08 \x01(\x0b\x32\x19.google.protobuf.Duration\"\xa2\x01\n\x17StartMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\r\n\x05nodes\x18\x02 \x03(\t\x12\x30\n\x08settings\x18\x03 \x01(\x0b\x32\x1e.roster.v1.MaintenanceSettings\x12\x0e\n\x06reason\x18\x04 \x01(\t\x12\x11\n\ttake_over\x18\x05 \x01(\x08\x12\x0f\n\x07program\x18\x06 \x01(\t\"\'\n\x18StartMaintenanceResponse\x12\x0b\n\x03run\x18\x01 \x01(\x04\"&\n\x15GetMaintenanceRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"T\n\x16GetMaintenanceResponse\x12+\n\x0bmaintenance\x18\x01 \x01(\x0b\x32\x16.roster.v1.Maintenance\x12\r\n\x05index\x18\x02 \x01(\x04\"9\n\x1bNextMaintenanceNodesRequest\x12\x0b\n\x03run\x18\x01 \x01(\x04\x12\r\n\x05leave\x18\x02 \x01(\x08\"n\n\x1cNextMaintenanceNodesResponse\x12\r\n\x05nodes\x18\x01 \x03(\t\x12+\n\x0bmaintenance\x18\x02 \x01(\x0b\x32\x16.roster.v1.Maintenance\x12\x12\n\nundo_nodes\x18\x03 \x03(\t\"\xa0\x01\n\x1cReportMaintenanceNodeRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0b\n\x03run\x18\x02 \x01(\x04\x12\x0c\n\x04node\x18\x03 \x01(\t\x12.\n\x07outcome\x18\x04 \x01(\x0e\x32\x1d.roster.v1.MaintenanceOutcome\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\t\x12\x11\n\tno_reboot\x18\x06 \x01(\x08\".\n\x1dReportMaintenanceNodeResponse\x12\r\n\x05index\x18\x01 \x01(\x04\"^\n\x18ResumeMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x04\x12\x11\n\ttake_over\x18\x03 \x01(\x08\x12\x0f\n\x07program\x18\x04 \x01(\t\"(\n\x19ResumeMaintenanceResponse\x12\x0b\n\x03run\x18\x01 \x01(\x04\"=\n\x17\x41\x62ortMaintenanceRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0e\n\x06reason\x18\x02 \x01(\t\")\n\x18\x41\x62ortMaintenanceResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x8c\x01\n\x0fMaintenanceWork\x12 \n\x1cMAINTENANCE_WORK_UNSPECIFIED\x10\x00\x12\x1c\n\x18MAINTENANCE_WORK_RESTART\x10\x01\x12\x1c\n\x18MAINTENANCE_WORK_COMMAND\x10\x02\x12\x1b\n\x17MAINTENANCE_WORK_REBOOT\x10\x03*\xae\x01\n\x10MaintenanceState\x12!\n\x1dMAINTENANCE_STATE_UNSPECIFIED\x10\x00\x12\x1d\n\x19MAINTENANCE_STATE_RUNNING\x10\x01\x12\x1d\n\x19MAINTENANCE_STATE_STOPPED\x10\x02\x12\x1a\n\x16MAINTENANCE_STATE_DONE\x10\x03\x12\x1d\n\x19MAINTENANCE_STATE_ABORTED\x10\x04*\xee\x01\n\x10MaintenancePhase\x12!\n\x1dMAINTENANCE_PHASE_UNSPECIFIED\x10\x00\x12\x1d\n\x19MAINTENANCE_PHASE_PENDING\x10\x01\x12\x1e\n\x1aMAINTENANCE_PHASE_DRAINING\x10\x02\x12\x1d\n\x19MAINTENANCE_PHASE_WORKING\x10\x03\x12\x1f\n\x1bMAINTENANCE_PHASE_RETURNING\x10\x04\x12\x1c\n\x18MAINTENANCE_PHASE_BAKING\x10\x05\x12\x1a\n\x16MAINTENANCE_PHASE_DONE\x10\x06*\xa2\x01\n\x12MaintenanceOutcome\x12#\n\x1fMAINTENANCE_OUTCOME_UNSPECIFIED\x10\x00\x12!\n\x1dMAINTENANCE_OUTCOME_SUCCEEDED\x10\x01\x12\x1e\n\x1aMAINTENANCE_OUTCOME_FAILED\x10\x02\x12$\n MAINTENANCE_OUTCOME_DISCONNECTED\x10\x03*\x89\x01\n\x10MaintenanceQueue\x12!\n\x1dMAINTENANCE_QUEUE_UNSPECIFIED\x10\x00\x12\x1a\n\x16MAINTENANCE_QUEUE_WAIT\x10\x01\x12\x1a\n\x16MAINTENANCE_QUEUE_KEEP\x10\x02\x12\x1a\n\x16MAINTENANCE_QUEUE_MOVE\x10\x03\x32\xc3\x05\n\x12MaintenanceService\x12]\n\x0fPlanMaintenance\x12!.roster.v1.PlanMaintenanceRequest\x1a\".roster.v1.PlanMaintenanceResponse\"\x03\x90\x02\x01\x12[\n\x10StartMaintenance\x12\".roster.v1.StartMaintenanceRequest\x1a#.roster.v1.StartMaintenanceResponse\x12Z\n\x0eGetMaintenance\x12 .roster.v1.GetMaintenanceRequest\x1a!.roster.v1.GetMaintenanceResponse\"\x03\x90\x02\x01\x12l\n\x14NextMaintenanceNodes\x12&.roster.v1.NextMaintenanceNodesRequest\x1a\'.roster.v1.NextMaintenanceNodesResponse\"\x03\x90\x02\x02\x12j\n\x15ReportMaintenanceNode\x12\'.roster.v1.ReportMaintenanceNodeRequest\x1a(.roster.v1.ReportMaintenanceNodeResponse\x12^\n\x11ResumeMaintenance\x12#.roster.v1.ResumeMaintenanceRequest\x1a$.roster.v1.ResumeMaintenanceResponse\x12[\n\x10\x41\x62ortMaintenance\x12\".roster.v1.AbortMaintenanceRequest\x1a#.roster.v1.AbortMaintenanceResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.maintenance_pb2', globals())
@@ -33,52 +33,52 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _MAINTENANCESERVICE.methods_by_name['GetMaintenance']._serialized_options = b'\220\002\001'
   _MAINTENANCESERVICE.methods_by_name['NextMaintenanceNodes']._options = None
   _MAINTENANCESERVICE.methods_by_name['NextMaintenanceNodes']._serialized_options = b'\220\002\002'
-  _MAINTENANCEWORK._serialized_start=2852
-  _MAINTENANCEWORK._serialized_end=2992
-  _MAINTENANCESTATE._serialized_start=2995
-  _MAINTENANCESTATE._serialized_end=3169
-  _MAINTENANCEPHASE._serialized_start=3172
-  _MAINTENANCEPHASE._serialized_end=3410
-  _MAINTENANCEOUTCOME._serialized_start=3413
-  _MAINTENANCEOUTCOME._serialized_end=3575
-  _MAINTENANCEQUEUE._serialized_start=3578
-  _MAINTENANCEQUEUE._serialized_end=3715
+  _MAINTENANCEWORK._serialized_start=2994
+  _MAINTENANCEWORK._serialized_end=3134
+  _MAINTENANCESTATE._serialized_start=3137
+  _MAINTENANCESTATE._serialized_end=3311
+  _MAINTENANCEPHASE._serialized_start=3314
+  _MAINTENANCEPHASE._serialized_end=3552
+  _MAINTENANCEOUTCOME._serialized_start=3555
+  _MAINTENANCEOUTCOME._serialized_end=3717
+  _MAINTENANCEQUEUE._serialized_start=3720
+  _MAINTENANCEQUEUE._serialized_end=3857
   _MAINTENANCESETTINGS._serialized_start=156
-  _MAINTENANCESETTINGS._serialized_end=477
-  _MAINTENANCENODE._serialized_start=480
-  _MAINTENANCENODE._serialized_end=1120
-  _MAINTENANCENODE_ACCEPTEDGRADESENTRY._serialized_start=1049
-  _MAINTENANCENODE_ACCEPTEDGRADESENTRY._serialized_end=1120
-  _MAINTENANCE._serialized_start=1123
-  _MAINTENANCE._serialized_end=1548
-  _PLANMAINTENANCEREQUEST._serialized_start=1550
-  _PLANMAINTENANCEREQUEST._serialized_end=1639
-  _PLANMAINTENANCERESPONSE._serialized_start=1642
-  _PLANMAINTENANCERESPONSE._serialized_end=1945
-  _STARTMAINTENANCEREQUEST._serialized_start=1948
-  _STARTMAINTENANCEREQUEST._serialized_end=2093
-  _STARTMAINTENANCERESPONSE._serialized_start=2095
-  _STARTMAINTENANCERESPONSE._serialized_end=2134
-  _GETMAINTENANCEREQUEST._serialized_start=2136
-  _GETMAINTENANCEREQUEST._serialized_end=2174
-  _GETMAINTENANCERESPONSE._serialized_start=2176
-  _GETMAINTENANCERESPONSE._serialized_end=2260
-  _NEXTMAINTENANCENODESREQUEST._serialized_start=2262
-  _NEXTMAINTENANCENODESREQUEST._serialized_end=2319
-  _NEXTMAINTENANCENODESRESPONSE._serialized_start=2321
-  _NEXTMAINTENANCENODESRESPONSE._serialized_end=2411
-  _REPORTMAINTENANCENODEREQUEST._serialized_start=2414
-  _REPORTMAINTENANCENODEREQUEST._serialized_end=2574
-  _REPORTMAINTENANCENODERESPONSE._serialized_start=2576
-  _REPORTMAINTENANCENODERESPONSE._serialized_end=2622
-  _RESUMEMAINTENANCEREQUEST._serialized_start=2624
-  _RESUMEMAINTENANCEREQUEST._serialized_end=2701
-  _RESUMEMAINTENANCERESPONSE._serialized_start=2703
-  _RESUMEMAINTENANCERESPONSE._serialized_end=2743
-  _ABORTMAINTENANCEREQUEST._serialized_start=2745
-  _ABORTMAINTENANCEREQUEST._serialized_end=2806
-  _ABORTMAINTENANCERESPONSE._serialized_start=2808
-  _ABORTMAINTENANCERESPONSE._serialized_end=2849
-  _MAINTENANCESERVICE._serialized_start=3718
-  _MAINTENANCESERVICE._serialized_end=4425
+  _MAINTENANCESETTINGS._serialized_end=509
+  _MAINTENANCENODE._serialized_start=512
+  _MAINTENANCENODE._serialized_end=1191
+  _MAINTENANCENODE_ACCEPTEDGRADESENTRY._serialized_start=1120
+  _MAINTENANCENODE_ACCEPTEDGRADESENTRY._serialized_end=1191
+  _MAINTENANCE._serialized_start=1194
+  _MAINTENANCE._serialized_end=1636
+  _PLANMAINTENANCEREQUEST._serialized_start=1638
+  _PLANMAINTENANCEREQUEST._serialized_end=1727
+  _PLANMAINTENANCERESPONSE._serialized_start=1730
+  _PLANMAINTENANCERESPONSE._serialized_end=2033
+  _STARTMAINTENANCEREQUEST._serialized_start=2036
+  _STARTMAINTENANCEREQUEST._serialized_end=2198
+  _STARTMAINTENANCERESPONSE._serialized_start=2200
+  _STARTMAINTENANCERESPONSE._serialized_end=2239
+  _GETMAINTENANCEREQUEST._serialized_start=2241
+  _GETMAINTENANCEREQUEST._serialized_end=2279
+  _GETMAINTENANCERESPONSE._serialized_start=2281
+  _GETMAINTENANCERESPONSE._serialized_end=2365
+  _NEXTMAINTENANCENODESREQUEST._serialized_start=2367
+  _NEXTMAINTENANCENODESREQUEST._serialized_end=2424
+  _NEXTMAINTENANCENODESRESPONSE._serialized_start=2426
+  _NEXTMAINTENANCENODESRESPONSE._serialized_end=2536
+  _REPORTMAINTENANCENODEREQUEST._serialized_start=2539
+  _REPORTMAINTENANCENODEREQUEST._serialized_end=2699
+  _REPORTMAINTENANCENODERESPONSE._serialized_start=2701
+  _REPORTMAINTENANCENODERESPONSE._serialized_end=2747
+  _RESUMEMAINTENANCEREQUEST._serialized_start=2749
+  _RESUMEMAINTENANCEREQUEST._serialized_end=2843
+  _RESUMEMAINTENANCERESPONSE._serialized_start=2845
+  _RESUMEMAINTENANCERESPONSE._serialized_end=2885
+  _ABORTMAINTENANCEREQUEST._serialized_start=2887
+  _ABORTMAINTENANCEREQUEST._serialized_end=2948
+  _ABORTMAINTENANCERESPONSE._serialized_start=2950
+  _ABORTMAINTENANCERESPONSE._serialized_end=2991
+  _MAINTENANCESERVICE._serialized_start=3860
+  _MAINTENANCESERVICE._serialized_end=4567
 # @@protoc_insertion_point(module_scope)

@@ -88,7 +88,9 @@ class _MaintenancePhaseEnumTypeWrapper(google.protobuf.internal.enum_type_wrappe
     """Its turn has not come."""
 
     MAINTENANCE_PHASE_DRAINING: _MaintenancePhase.ValueType  # 2
-    """It is being drained, or it is empty and waits for the grant."""
+    """It is being drained, or it is empty and waits for the grant. With no_drain,
+    it only waits for the grant.
+    """
 
     MAINTENANCE_PHASE_WORKING: _MaintenancePhase.ValueType  # 3
     """The work is granted. Only a result, a resume or an abort ends this phase."""
@@ -113,7 +115,9 @@ MAINTENANCE_PHASE_PENDING: MaintenancePhase.ValueType  # 1
 """Its turn has not come."""
 
 MAINTENANCE_PHASE_DRAINING: MaintenancePhase.ValueType  # 2
-"""It is being drained, or it is empty and waits for the grant."""
+"""It is being drained, or it is empty and waits for the grant. With no_drain,
+it only waits for the grant.
+"""
 
 MAINTENANCE_PHASE_WORKING: MaintenancePhase.ValueType  # 3
 """The work is granted. Only a result, a resume or an abort ends this phase."""
@@ -205,6 +209,8 @@ class MaintenanceSettings(google.protobuf.message.Message):
     ALLOW_STOP_FIELD_NUMBER: builtins.int
     NO_REBOOT_CODE_FIELD_NUMBER: builtins.int
     QUEUE_FIELD_NUMBER: builtins.int
+    NO_DRAIN_FIELD_NUMBER: builtins.int
+    UNDO_FIELD_NUMBER: builtins.int
     work: global___MaintenanceWork.ValueType
     max_nodes: builtins.int
     """The most nodes that are taken at once. 0 means 1."""
@@ -232,6 +238,16 @@ class MaintenanceSettings(google.protobuf.message.Message):
     queue: global___MaintenanceQueue.ValueType
     """Nodes whose agents have a capability below 4 always wait."""
 
+    no_drain: builtins.bool
+    """The nodes serve during the work, and each must prove itself afterwards. Only
+    for a command, and one node at a time. The default bake is 10 s. Needs schema 6.
+    """
+
+    undo: builtins.bool
+    """Only with no_drain: the caller can undo its work. A node that fails is then in
+    NextMaintenanceNodesResponse.undo_nodes, before the maintenance stops.
+    """
+
     def __init__(self,
         *,
         work: global___MaintenanceWork.ValueType = ...,
@@ -242,9 +258,11 @@ class MaintenanceSettings(google.protobuf.message.Message):
         allow_stop: builtins.bool = ...,
         no_reboot_code: builtins.int = ...,
         queue: global___MaintenanceQueue.ValueType = ...,
+        no_drain: builtins.bool = ...,
+        undo: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["bake_duration",b"bake_duration","drain_timeout",b"drain_timeout","return_timeout",b"return_timeout"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allow_stop",b"allow_stop","bake_duration",b"bake_duration","drain_timeout",b"drain_timeout","max_nodes",b"max_nodes","no_reboot_code",b"no_reboot_code","queue",b"queue","return_timeout",b"return_timeout","work",b"work"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allow_stop",b"allow_stop","bake_duration",b"bake_duration","drain_timeout",b"drain_timeout","max_nodes",b"max_nodes","no_drain",b"no_drain","no_reboot_code",b"no_reboot_code","queue",b"queue","return_timeout",b"return_timeout","undo",b"undo","work",b"work"]) -> None: ...
 global___MaintenanceSettings = MaintenanceSettings
 
 class MaintenanceNode(google.protobuf.message.Message):
@@ -280,6 +298,7 @@ class MaintenanceNode(google.protobuf.message.Message):
     UNCHECKED_SERVICES_FIELD_NUMBER: builtins.int
     ACCEPTED_GRADES_FIELD_NUMBER: builtins.int
     POOLS_FIELD_NUMBER: builtins.int
+    UNDO_CAUSE_FIELD_NUMBER: builtins.int
     node: typing.Text
     phase: global___MaintenancePhase.ValueType
     @property
@@ -348,6 +367,12 @@ class MaintenanceNode(google.protobuf.message.Message):
         for its bake.
         """
         pass
+    @property
+    def undo_cause(self) -> roster.v1.reason_pb2.Reason:
+        """The failure for which its work is undone. While it is set, the phases from
+        working on are those of the undo.
+        """
+        pass
     def __init__(self,
         *,
         node: typing.Text = ...,
@@ -367,9 +392,10 @@ class MaintenanceNode(google.protobuf.message.Message):
         unchecked_services: typing.Optional[typing.Iterable[typing.Text]] = ...,
         accepted_grades: typing.Optional[typing.Mapping[typing.Text, roster.v1.health_pb2.Grade.ValueType]] = ...,
         pools: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        undo_cause: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["change_time",b"change_time","deadline_time",b"deadline_time","failure",b"failure","ready_time",b"ready_time","waiting",b"waiting"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["accepted_grades",b"accepted_grades","allow_stop",b"allow_stop","boot_id",b"boot_id","change_time",b"change_time","deadline_time",b"deadline_time","failure",b"failure","members",b"members","no_reboot",b"no_reboot","node",b"node","outcome",b"outcome","overdue",b"overdue","phase",b"phase","pools",b"pools","ready_time",b"ready_time","rebooted",b"rebooted","unchecked_services",b"unchecked_services","waiting",b"waiting"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["change_time",b"change_time","deadline_time",b"deadline_time","failure",b"failure","ready_time",b"ready_time","undo_cause",b"undo_cause","waiting",b"waiting"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["accepted_grades",b"accepted_grades","allow_stop",b"allow_stop","boot_id",b"boot_id","change_time",b"change_time","deadline_time",b"deadline_time","failure",b"failure","members",b"members","no_reboot",b"no_reboot","node",b"node","outcome",b"outcome","overdue",b"overdue","phase",b"phase","pools",b"pools","ready_time",b"ready_time","rebooted",b"rebooted","unchecked_services",b"unchecked_services","undo_cause",b"undo_cause","waiting",b"waiting"]) -> None: ...
 global___MaintenanceNode = MaintenanceNode
 
 class Maintenance(google.protobuf.message.Message):
@@ -388,6 +414,7 @@ class Maintenance(google.protobuf.message.Message):
     CONNECTED_FIELD_NUMBER: builtins.int
     VOTERS_FIELD_NUMBER: builtins.int
     KNOWN_EVIDENCE_FIELD_NUMBER: builtins.int
+    PROGRAM_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Raft index of its start."""
 
@@ -433,6 +460,9 @@ class Maintenance(google.protobuf.message.Message):
         no step.
         """
         pass
+    program: typing.Text
+    """See StartMaintenanceRequest.program. A resume replaces it."""
+
     def __init__(self,
         *,
         id: builtins.int = ...,
@@ -448,9 +478,10 @@ class Maintenance(google.protobuf.message.Message):
         connected: builtins.bool = ...,
         voters: typing.Optional[typing.Iterable[typing.Text]] = ...,
         known_evidence: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        program: typing.Text = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["ask_time",b"ask_time","create_time",b"create_time","end_time",b"end_time","reason",b"reason","settings",b"settings"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","ask_time",b"ask_time","connected",b"connected","create_time",b"create_time","end_time",b"end_time","id",b"id","known_evidence",b"known_evidence","nodes",b"nodes","reason",b"reason","run",b"run","settings",b"settings","state",b"state","voters",b"voters"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","ask_time",b"ask_time","connected",b"connected","create_time",b"create_time","end_time",b"end_time","id",b"id","known_evidence",b"known_evidence","nodes",b"nodes","program",b"program","reason",b"reason","run",b"run","settings",b"settings","state",b"state","voters",b"voters"]) -> None: ...
 global___Maintenance = Maintenance
 
 class PlanMaintenanceRequest(google.protobuf.message.Message):
@@ -542,6 +573,7 @@ class StartMaintenanceRequest(google.protobuf.message.Message):
     SETTINGS_FIELD_NUMBER: builtins.int
     REASON_FIELD_NUMBER: builtins.int
     TAKE_OVER_FIELD_NUMBER: builtins.int
+    PROGRAM_FIELD_NUMBER: builtins.int
     request_id: typing.Text
     @property
     def nodes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
@@ -553,6 +585,11 @@ class StartMaintenanceRequest(google.protobuf.message.Message):
     take_over: builtins.bool
     """As in ResumeMaintenanceRequest, for the grants of an aborted maintenance."""
 
+    program: typing.Text
+    """The name of the program that the caller runs, for the events. Only its first
+    word is stored, without folders.
+    """
+
     def __init__(self,
         *,
         request_id: typing.Text = ...,
@@ -560,9 +597,10 @@ class StartMaintenanceRequest(google.protobuf.message.Message):
         settings: typing.Optional[global___MaintenanceSettings] = ...,
         reason: typing.Text = ...,
         take_over: builtins.bool = ...,
+        program: typing.Text = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["settings",b"settings"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["nodes",b"nodes","reason",b"reason","request_id",b"request_id","settings",b"settings","take_over",b"take_over"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["nodes",b"nodes","program",b"program","reason",b"reason","request_id",b"request_id","settings",b"settings","take_over",b"take_over"]) -> None: ...
 global___StartMaintenanceRequest = StartMaintenanceRequest
 
 class StartMaintenanceResponse(google.protobuf.message.Message):
@@ -634,19 +672,27 @@ class NextMaintenanceNodesResponse(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
     NODES_FIELD_NUMBER: builtins.int
     MAINTENANCE_FIELD_NUMBER: builtins.int
+    UNDO_NODES_FIELD_NUMBER: builtins.int
     @property
     def nodes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
         """Ids of the nodes that have a grant and no result yet."""
         pass
     @property
     def maintenance(self) -> global___Maintenance: ...
+    @property
+    def undo_nodes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """Ids of the nodes on which the caller must undo its work. It reports that
+        result like any other.
+        """
+        pass
     def __init__(self,
         *,
         nodes: typing.Optional[typing.Iterable[typing.Text]] = ...,
         maintenance: typing.Optional[global___Maintenance] = ...,
+        undo_nodes: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["maintenance",b"maintenance"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["maintenance",b"maintenance","nodes",b"nodes"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["maintenance",b"maintenance","nodes",b"nodes","undo_nodes",b"undo_nodes"]) -> None: ...
 global___NextMaintenanceNodesResponse = NextMaintenanceNodesResponse
 
 class ReportMaintenanceNodeRequest(google.protobuf.message.Message):
@@ -702,6 +748,7 @@ class ResumeMaintenanceRequest(google.protobuf.message.Message):
     REQUEST_ID_FIELD_NUMBER: builtins.int
     ID_FIELD_NUMBER: builtins.int
     TAKE_OVER_FIELD_NUMBER: builtins.int
+    PROGRAM_FIELD_NUMBER: builtins.int
     request_id: typing.Text
     id: builtins.int
     """See Maintenance.id. 0: the current one."""
@@ -711,13 +758,17 @@ class ResumeMaintenanceRequest(google.protobuf.message.Message):
     that the work on these nodes has ended.
     """
 
+    program: typing.Text
+    """As in StartMaintenanceRequest."""
+
     def __init__(self,
         *,
         request_id: typing.Text = ...,
         id: builtins.int = ...,
         take_over: builtins.bool = ...,
+        program: typing.Text = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["id",b"id","request_id",b"request_id","take_over",b"take_over"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["id",b"id","program",b"program","request_id",b"request_id","take_over",b"take_over"]) -> None: ...
 global___ResumeMaintenanceRequest = ResumeMaintenanceRequest
 
 class ResumeMaintenanceResponse(google.protobuf.message.Message):

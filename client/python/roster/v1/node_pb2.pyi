@@ -770,6 +770,7 @@ class Unproven(google.protobuf.message.Message):
     CHANGE_TIME_FIELD_NUMBER: builtins.int
     AWAITS_TEST_FIELD_NUMBER: builtins.int
     FAILURE_FIELD_NUMBER: builtins.int
+    IN_PLACE_FIELD_NUMBER: builtins.int
     service: typing.Text
     @property
     def change_time(self) -> google.protobuf.timestamp_pb2.Timestamp:
@@ -784,15 +785,22 @@ class Unproven(google.protobuf.message.Message):
     def failure(self) -> roster.v1.reason_pb2.Reason:
         """Why its last test has failed. Null if none has."""
         pass
+    in_place: builtins.bool
+    """The node was not drained for the change, so its daemons may have run on. Then
+    change_time is the end of the work, once that has ended. Only the checks and
+    sessions that began later count.
+    """
+
     def __init__(self,
         *,
         service: typing.Text = ...,
         change_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
         awaits_test: builtins.bool = ...,
         failure: typing.Optional[roster.v1.reason_pb2.Reason] = ...,
+        in_place: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["change_time",b"change_time","failure",b"failure"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["awaits_test",b"awaits_test","change_time",b"change_time","failure",b"failure","service",b"service"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["awaits_test",b"awaits_test","change_time",b"change_time","failure",b"failure","in_place",b"in_place","service",b"service"]) -> None: ...
 global___Unproven = Unproven
 
 class ListNodesRequest(google.protobuf.message.Message):
@@ -1443,6 +1451,7 @@ class CheckStopRequest(google.protobuf.message.Message):
     ALLOW_STOP_FIELD_NUMBER: builtins.int
     DRAIN_FIELD_NUMBER: builtins.int
     KEEP_QUEUE_FIELD_NUMBER: builtins.int
+    REMOVE_FIELD_NUMBER: builtins.int
     @property
     def nodes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
     @property
@@ -1466,6 +1475,11 @@ class CheckStopRequest(google.protobuf.message.Message):
     keep_queue: builtins.bool
     """Allow it even if mail is queued on these nodes, because they will return."""
 
+    remove: builtins.bool
+    """Answer for hosts that are drained and then removed, with their members. It
+    excludes allow_stop and keep_queue.
+    """
+
     def __init__(self,
         *,
         nodes: typing.Optional[typing.Iterable[typing.Text]] = ...,
@@ -1474,8 +1488,9 @@ class CheckStopRequest(google.protobuf.message.Message):
         allow_stop: builtins.bool = ...,
         drain: builtins.bool = ...,
         keep_queue: builtins.bool = ...,
+        remove: builtins.bool = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allow_stop",b"allow_stop","drain",b"drain","keep_queue",b"keep_queue","members",b"members","nodes",b"nodes","stale",b"stale"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allow_stop",b"allow_stop","drain",b"drain","keep_queue",b"keep_queue","members",b"members","nodes",b"nodes","remove",b"remove","stale",b"stale"]) -> None: ...
 global___CheckStopRequest = CheckStopRequest
 
 class CheckStopResponse(google.protobuf.message.Message):
@@ -1500,6 +1515,7 @@ class CheckStopResponse(google.protobuf.message.Message):
     MEMBERS_FIELD_NUMBER: builtins.int
     INDEX_FIELD_NUMBER: builtins.int
     WARNINGS_FIELD_NUMBER: builtins.int
+    QUEUE_MOVES_FIELD_NUMBER: builtins.int
     ok: builtins.bool
     @property
     def reasons(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.reason_pb2.Reason]:
@@ -1522,6 +1538,10 @@ class CheckStopResponse(google.protobuf.message.Message):
         maintenance's command that may run on the nodes. They do not change ok.
         """
         pass
+    @property
+    def queue_moves(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___PossibleQueueMove]:
+        """With remove: the moves of queues that could begin now, the best first."""
+        pass
     def __init__(self,
         *,
         ok: builtins.bool = ...,
@@ -1530,9 +1550,28 @@ class CheckStopResponse(google.protobuf.message.Message):
         members: typing.Optional[typing.Iterable[typing.Text]] = ...,
         index: builtins.int = ...,
         warnings: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
+        queue_moves: typing.Optional[typing.Iterable[global___PossibleQueueMove]] = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["index",b"index","members",b"members","ok",b"ok","ready",b"ready","reasons",b"reasons","warnings",b"warnings"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["index",b"index","members",b"members","ok",b"ok","queue_moves",b"queue_moves","ready",b"ready","reasons",b"reasons","warnings",b"warnings"]) -> None: ...
 global___CheckStopResponse = CheckStopResponse
+
+class PossibleQueueMove(google.protobuf.message.Message):
+    """PossibleQueueMove names a queue, and a node that can compare and take its mail."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    NODE_FIELD_NUMBER: builtins.int
+    DAEMON_FIELD_NUMBER: builtins.int
+    TO_FIELD_NUMBER: builtins.int
+    node: typing.Text
+    daemon: typing.Text
+    to: typing.Text
+    def __init__(self,
+        *,
+        node: typing.Text = ...,
+        daemon: typing.Text = ...,
+        to: typing.Text = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["daemon",b"daemon","node",b"node","to",b"to"]) -> None: ...
+global___PossibleQueueMove = PossibleQueueMove
 
 class RemoveNodeRequest(google.protobuf.message.Message):
     """The node to remove."""
@@ -1541,19 +1580,26 @@ class RemoveNodeRequest(google.protobuf.message.Message):
     ID_FIELD_NUMBER: builtins.int
     EXPECTED_GENERATION_FIELD_NUMBER: builtins.int
     FORCE_FIELD_NUMBER: builtins.int
+    DRAINED_FIELD_NUMBER: builtins.int
     request_id: typing.Text
     id: typing.Text
     expected_generation: builtins.int
     force: builtins.bool
+    drained: builtins.bool
+    """Remove it also while it is up, but only if it is drained, and has no mail, no
+    users and no local mailboxes. It excludes force. Needs schema 6.
+    """
+
     def __init__(self,
         *,
         request_id: typing.Text = ...,
         id: typing.Text = ...,
         expected_generation: typing.Optional[builtins.int] = ...,
         force: builtins.bool = ...,
+        drained: builtins.bool = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["_expected_generation",b"_expected_generation","expected_generation",b"expected_generation"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_expected_generation",b"_expected_generation","expected_generation",b"expected_generation","force",b"force","id",b"id","request_id",b"request_id"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_expected_generation",b"_expected_generation","drained",b"drained","expected_generation",b"expected_generation","force",b"force","id",b"id","request_id",b"request_id"]) -> None: ...
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_expected_generation",b"_expected_generation"]) -> typing.Optional[typing_extensions.Literal["expected_generation"]]: ...
 global___RemoveNodeRequest = RemoveNodeRequest
 

@@ -104,6 +104,69 @@ func (x *CreatedToken) GetExpireTime() *timestamppb.Timestamp {
 	return nil
 }
 
+// RemovedHost is what `roster node remove --drain` prints.
+type RemovedHost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Raft index of the node's removal.
+	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Node  string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// Names of the members that this command has removed.
+	Members       []string `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovedHost) Reset() {
+	*x = RemovedHost{}
+	mi := &file_roster_file_v1_result_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovedHost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovedHost) ProtoMessage() {}
+
+func (x *RemovedHost) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_file_v1_result_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovedHost.ProtoReflect.Descriptor instead.
+func (*RemovedHost) Descriptor() ([]byte, []int) {
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RemovedHost) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *RemovedHost) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *RemovedHost) GetMembers() []string {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 // MemberFolder is the result of `roster init`, `join`, `member restore` and
 // `member recover`.
 type MemberFolder struct {
@@ -130,7 +193,7 @@ type MemberFolder struct {
 
 func (x *MemberFolder) Reset() {
 	*x = MemberFolder{}
-	mi := &file_roster_file_v1_result_proto_msgTypes[1]
+	mi := &file_roster_file_v1_result_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -142,7 +205,7 @@ func (x *MemberFolder) String() string {
 func (*MemberFolder) ProtoMessage() {}
 
 func (x *MemberFolder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_result_proto_msgTypes[1]
+	mi := &file_roster_file_v1_result_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -155,7 +218,7 @@ func (x *MemberFolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFolder.ProtoReflect.Descriptor instead.
 func (*MemberFolder) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{1}
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *MemberFolder) GetData() string {
@@ -258,7 +321,7 @@ type WrittenFiles struct {
 
 func (x *WrittenFiles) Reset() {
 	*x = WrittenFiles{}
-	mi := &file_roster_file_v1_result_proto_msgTypes[2]
+	mi := &file_roster_file_v1_result_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +333,7 @@ func (x *WrittenFiles) String() string {
 func (*WrittenFiles) ProtoMessage() {}
 
 func (x *WrittenFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_result_proto_msgTypes[2]
+	mi := &file_roster_file_v1_result_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +346,7 @@ func (x *WrittenFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenFiles.ProtoReflect.Descriptor instead.
 func (*WrittenFiles) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{2}
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WrittenFiles) GetFiles() []string {
@@ -332,7 +395,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	mi := &file_roster_file_v1_result_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +407,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_result_proto_msgTypes[3]
+	mi := &file_roster_file_v1_result_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +420,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{3}
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CommandError) GetCode() string {
@@ -419,7 +482,7 @@ type PageLink struct {
 
 func (x *PageLink) Reset() {
 	*x = PageLink{}
-	mi := &file_roster_file_v1_result_proto_msgTypes[4]
+	mi := &file_roster_file_v1_result_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +494,7 @@ func (x *PageLink) String() string {
 func (*PageLink) ProtoMessage() {}
 
 func (x *PageLink) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_file_v1_result_proto_msgTypes[4]
+	mi := &file_roster_file_v1_result_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +507,7 @@ func (x *PageLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PageLink.ProtoReflect.Descriptor instead.
 func (*PageLink) Descriptor() ([]byte, []int) {
-	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{4}
+	return file_roster_file_v1_result_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PageLink) GetUrl() string {
@@ -465,7 +528,11 @@ const file_roster_file_v1_result_proto_rawDesc = "" +
 	"\x04kind\x18\x03 \x01(\x0e2\x14.roster.v1.TokenKindR\x04kind\x12\x12\n" +
 	"\x04uses\x18\x04 \x01(\rR\x04uses\x12;\n" +
 	"\vexpire_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xc4\x03\n" +
+	"expireTime\"Q\n" +
+	"\vRemovedHost\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x18\n" +
+	"\amembers\x18\x03 \x03(\tR\amembers\"\xc4\x03\n" +
 	"\fMemberFolder\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\tR\x04data\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1d\n" +
@@ -517,24 +584,25 @@ func file_roster_file_v1_result_proto_rawDescGZIP() []byte {
 	return file_roster_file_v1_result_proto_rawDescData
 }
 
-var file_roster_file_v1_result_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_roster_file_v1_result_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_roster_file_v1_result_proto_goTypes = []any{
 	(*CreatedToken)(nil),          // 0: roster.file.v1.CreatedToken
-	(*MemberFolder)(nil),          // 1: roster.file.v1.MemberFolder
-	(*WrittenFiles)(nil),          // 2: roster.file.v1.WrittenFiles
-	(*CommandError)(nil),          // 3: roster.file.v1.CommandError
-	(*PageLink)(nil),              // 4: roster.file.v1.PageLink
-	nil,                           // 5: roster.file.v1.CommandError.ArgsEntry
-	(v1.TokenKind)(0),             // 6: roster.v1.TokenKind
-	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
-	(*v1.Reason)(nil),             // 8: roster.v1.Reason
+	(*RemovedHost)(nil),           // 1: roster.file.v1.RemovedHost
+	(*MemberFolder)(nil),          // 2: roster.file.v1.MemberFolder
+	(*WrittenFiles)(nil),          // 3: roster.file.v1.WrittenFiles
+	(*CommandError)(nil),          // 4: roster.file.v1.CommandError
+	(*PageLink)(nil),              // 5: roster.file.v1.PageLink
+	nil,                           // 6: roster.file.v1.CommandError.ArgsEntry
+	(v1.TokenKind)(0),             // 7: roster.v1.TokenKind
+	(*timestamppb.Timestamp)(nil), // 8: google.protobuf.Timestamp
+	(*v1.Reason)(nil),             // 9: roster.v1.Reason
 }
 var file_roster_file_v1_result_proto_depIdxs = []int32{
-	6, // 0: roster.file.v1.CreatedToken.kind:type_name -> roster.v1.TokenKind
-	7, // 1: roster.file.v1.CreatedToken.expire_time:type_name -> google.protobuf.Timestamp
-	7, // 2: roster.file.v1.WrittenFiles.expire_time:type_name -> google.protobuf.Timestamp
-	5, // 3: roster.file.v1.CommandError.args:type_name -> roster.file.v1.CommandError.ArgsEntry
-	8, // 4: roster.file.v1.CommandError.details:type_name -> roster.v1.Reason
+	7, // 0: roster.file.v1.CreatedToken.kind:type_name -> roster.v1.TokenKind
+	8, // 1: roster.file.v1.CreatedToken.expire_time:type_name -> google.protobuf.Timestamp
+	8, // 2: roster.file.v1.WrittenFiles.expire_time:type_name -> google.protobuf.Timestamp
+	6, // 3: roster.file.v1.CommandError.args:type_name -> roster.file.v1.CommandError.ArgsEntry
+	9, // 4: roster.file.v1.CommandError.details:type_name -> roster.v1.Reason
 	5, // [5:5] is the sub-list for method output_type
 	5, // [5:5] is the sub-list for method input_type
 	5, // [5:5] is the sub-list for extension type_name
@@ -547,14 +615,14 @@ func file_roster_file_v1_result_proto_init() {
 	if File_roster_file_v1_result_proto != nil {
 		return
 	}
-	file_roster_file_v1_result_proto_msgTypes[1].OneofWrappers = []any{}
+	file_roster_file_v1_result_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_file_v1_result_proto_rawDesc), len(file_roster_file_v1_result_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -4048,8 +4048,10 @@ type RemoveNode struct {
 	Id                 string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	ExpectedGeneration *uint64                `protobuf:"varint,2,opt,name=expected_generation,json=expectedGeneration,proto3,oneof" json:"expected_generation,omitempty"`
 	Force              bool                   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// As in roster.v1.RemoveNodeRequest.
+	Drained       bool `protobuf:"varint,4,opt,name=drained,proto3" json:"drained,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveNode) Reset() {
@@ -4099,6 +4101,13 @@ func (x *RemoveNode) GetExpectedGeneration() uint64 {
 func (x *RemoveNode) GetForce() bool {
 	if x != nil {
 		return x.Force
+	}
+	return false
+}
+
+func (x *RemoveNode) GetDrained() bool {
+	if x != nil {
+		return x.Drained
 	}
 	return false
 }
@@ -5351,8 +5360,10 @@ type StartMaintenance struct {
 	Outages []string `protobuf:"bytes,4,rep,name=outages,proto3" json:"outages,omitempty"`
 	// See MaintenanceNode.accepted_grades.
 	AcceptedGrades []*v1.ServiceGrade `protobuf:"bytes,5,rep,name=accepted_grades,json=acceptedGrades,proto3" json:"accepted_grades,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// See Maintenance.program.
+	Program       string `protobuf:"bytes,6,opt,name=program,proto3" json:"program,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StartMaintenance) Reset() {
@@ -5418,6 +5429,13 @@ func (x *StartMaintenance) GetAcceptedGrades() []*v1.ServiceGrade {
 		return x.AcceptedGrades
 	}
 	return nil
+}
+
+func (x *StartMaintenance) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // AskMaintenance records that the caller of a maintenance is connected.
@@ -5760,7 +5778,9 @@ func (x *ReportMaintenance) GetNoReboot() bool {
 type ResumeMaintenance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 0: the current one.
-	Id            uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// See Maintenance.program.
+	Program       string `protobuf:"bytes,2,opt,name=program,proto3" json:"program,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5800,6 +5820,13 @@ func (x *ResumeMaintenance) GetId() uint64 {
 		return x.Id
 	}
 	return 0
+}
+
+func (x *ResumeMaintenance) GetProgram() string {
+	if x != nil {
+		return x.Program
+	}
+	return ""
 }
 
 // AbortMaintenance ends the maintenance.
@@ -6270,12 +6297,13 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"NoteAccess\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
-	"\asubject\x18\x03 \x01(\tR\asubject\"\x80\x01\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\"\x9a\x01\n" +
 	"\n" +
 	"RemoveNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
 	"\x13expected_generation\x18\x02 \x01(\x04H\x00R\x12expectedGeneration\x88\x01\x01\x12\x14\n" +
-	"\x05force\x18\x03 \x01(\bR\x05forceB\x16\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\x12\x18\n" +
+	"\adrained\x18\x04 \x01(\bR\adrainedB\x16\n" +
 	"\x14_expected_generation\"\xcb\x02\n" +
 	"\x0fMoveAssignments\x12+\n" +
 	"\x11topology_revision\x18\x01 \x01(\x04R\x10topologyRevision\x120\n" +
@@ -6371,13 +6399,14 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"S\n" +
 	"\x0fNoteCertificate\x12@\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x1e.roster.v1.ExpiringCertificateR\vcertificate\"\x17\n" +
-	"\x15NoteAuthorityExported\"\xd8\x01\n" +
+	"\x15NoteAuthorityExported\"\xf2\x01\n" +
 	"\x10StartMaintenance\x12\x14\n" +
 	"\x05nodes\x18\x01 \x03(\tR\x05nodes\x12:\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1e.roster.v1.MaintenanceSettingsR\bsettings\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\aoutages\x18\x04 \x03(\tR\aoutages\x12@\n" +
-	"\x0faccepted_grades\x18\x05 \x03(\v2\x17.roster.v1.ServiceGradeR\x0eacceptedGrades\"8\n" +
+	"\x0faccepted_grades\x18\x05 \x03(\v2\x17.roster.v1.ServiceGradeR\x0eacceptedGrades\x12\x18\n" +
+	"\aprogram\x18\x06 \x01(\tR\aprogram\"8\n" +
 	"\x0eAskMaintenance\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x14\n" +
 	"\x05leave\x18\x02 \x01(\bR\x05leave\"\x8b\x04\n" +
@@ -6408,9 +6437,10 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x127\n" +
 	"\aoutcome\x18\x03 \x01(\x0e2\x1d.roster.v1.MaintenanceOutcomeR\aoutcome\x12\x16\n" +
 	"\x06detail\x18\x04 \x01(\tR\x06detail\x12\x1b\n" +
-	"\tno_reboot\x18\x05 \x01(\bR\bnoReboot\"#\n" +
+	"\tno_reboot\x18\x05 \x01(\bR\bnoReboot\"=\n" +
 	"\x11ResumeMaintenance\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"*\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x18\n" +
+	"\aprogram\x18\x02 \x01(\tR\aprogram\"*\n" +
 	"\x10AbortMaintenance\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"e\n" +
 	"\fPutUserTable\x12*\n" +
