@@ -158,7 +158,7 @@ func (s commandGenerator) command() proto.Message {
 	case 10:
 		return &storev1.CordonNode{Id: id, Cordoned: rapid.Bool().Draw(s.t, "cordoned")}
 	case 11:
-		return &storev1.RemoveNode{Id: id, Force: rapid.Bool().Draw(s.t, "force")}
+		return &storev1.RemoveNode{Id: id, Force: rapid.Bool().Draw(s.t, "force"), Drained: !s.often()}
 	case 12, 13, 14:
 		return s.failover(id)
 	case 18, 19, 20:
@@ -233,7 +233,10 @@ func (s commandGenerator) maintenanceCommand(id string) proto.Message {
 		if nodes := s.m.State().Nodes(); len(nodes) > 0 {
 			id = rapid.SampledFrom(nodes).Draw(s.t, "registered").GetId()
 		}
-		return &storev1.StartMaintenance{Nodes: []string{id}, Settings: &v1.MaintenanceSettings{Work: v1.MaintenanceWork(rapid.Int32Range(0, 3).Draw(s.t, "work"))}}
+		settings := &v1.MaintenanceSettings{Work: v1.MaintenanceWork(rapid.Int32Range(0, 3).Draw(s.t, "work"))}
+		settings.NoDrain = settings.GetWork() == maintenance.Command && rapid.Bool().Draw(s.t, "no drain")
+		settings.Undo = settings.GetNoDrain() && s.often()
+		return &storev1.StartMaintenance{Nodes: []string{id}, Settings: settings}
 	}
 	if m != nil && s.often() {
 		id = m.GetNodes()[0].GetNode()

@@ -26,7 +26,7 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 	if count := len(c.GetNodes()); count == 0 || count > maintenance.MaxNodes || len(slices.Compact(slices.Sorted(slices.Values(c.GetNodes())))) < count {
 		err = fmt.Errorf("a maintenance has 1 to %d different nodes, and this one names %d; fix: choose others with --nodes", maintenance.MaxNodes, count)
 	}
-	if err := cmp.Or(err, checkText("reason", c.GetReason(), maxText)); err != nil {
+	if err := cmp.Or(err, checkText("reason", c.GetReason(), maxText), checkText("program", c.GetProgram(), maxText)); err != nil {
 		return invalid(err)
 	}
 	if maintenance.Active(d.maintenance) {
@@ -34,7 +34,7 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 	}
 	m := &v1.Maintenance{
 		Id: d.index, Run: d.index, State: maintenance.Running, Settings: settings, Actor: d.env.GetCaller(), Reason: reasons.Quote(c.GetReason()),
-		CreateTime: d.env.GetTime(), AskTime: d.env.GetTime(),
+		CreateTime: d.env.GetTime(), AskTime: d.env.GetTime(), Program: c.GetProgram(),
 	}
 	for _, id := range c.GetNodes() {
 		if d.nodes.get(id) == nil {
@@ -55,7 +55,8 @@ func (d *draft) startMaintenance(c *storev1.StartMaintenance) *storev1.Result {
 		return invalid(err)
 	}
 	d.maintenance = m
-	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())))})
+	message := reasons.OfEvent(EventMaintenanceStarted, "count", reasons.Number(len(m.GetNodes())), "program", m.GetProgram(), "no_drain", reasons.Flag(settings.GetNoDrain()))
+	d.emit(&v1.Event{Kind: EventMaintenanceStarted, Reason: m.GetReason(), Message: message})
 	return &storev1.Result{Changed: true}
 }
 
@@ -148,6 +149,9 @@ func (d *draft) reportMaintenance(c *storev1.ReportMaintenance) *storev1.Result 
 // resumeMaintenance begins a new run. Work that failed or has no result needs a new grant, so floors
 // and the quorum are checked again. A host that only came back late is not worked on again.
 func (d *draft) resumeMaintenance(c *storev1.ResumeMaintenance) *storev1.Result {
+	if err := checkText("program", c.GetProgram(), maxText); err != nil {
+		return invalid(err)
+	}
 	switch m := d.maintenance; {
 	case !maintenance.Active(m), c.GetId() != 0 && c.GetId() != m.GetId():
 		return refused(codeFailedPrecondition, reasons.NoMaintenance)
@@ -156,12 +160,15 @@ func (d *draft) resumeMaintenance(c *storev1.ResumeMaintenance) *storev1.Result 
 	}
 	m := d.editMaintenance()
 	m.State, m.Run, m.Actor, m.AskTime = maintenance.Running, d.index, d.env.GetCaller(), d.env.GetTime()
-	d.emit(&v1.Event{Kind: EventMaintenanceResumed})
+	m.Program = c.GetProgram()
+	d.emit(&v1.Event{Kind: EventMaintenanceResumed, Message: reasons.OfEvent(EventMaintenanceResumed, "program", m.GetProgram())})
 	for _, e := range m.GetNodes() {
 		n := d.nodes.get(e.GetNode())
 		notRebooted := n.GetState() == v1.NodeState_NODE_STATE_UP && maintenance.LacksReboot(m, e, n)
 		switch {
 		case e.GetFailure() == nil && e.GetPhase() != maintenance.Working:
+		case e.GetFailure() == nil && maintenance.Undoes(e): // the new caller repeats the undo
+			d.enterPhase(e, maintenance.Working)
 		case e.GetPhase() <= maintenance.Draining, e.GetPhase() == maintenance.Returning && !notRebooted:
 			d.enterPhase(e, e.GetPhase())
 		default:
@@ -194,6 +201,7 @@ func (d *draft) endMaintenance(why *v1.Reason, chosen func(*v1.MaintenanceNode) 
 		if chosen(e) {
 			d.giveBack(e, nil)
 		}
+		d.noteEndInPlace(e)
 		e.DeadlineTime, e.Waiting = nil, nil
 		d.instructAgent(e, agentOrders{})
 	}

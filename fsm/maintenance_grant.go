@@ -82,7 +82,7 @@ func (d *draft) mayFollow(c *storev1.AdvanceMaintenance, n *v1.Node) bool {
 func (d *draft) againstTaking(c *storev1.AdvanceMaintenance, n *v1.Node) *v1.Reason {
 	m, grant := d.maintenance, c.GetNextPhase() == maintenance.Working
 	if m.GetState() != maintenance.Running || !maintenance.Asked(m, d.now()) || node.Observes(n) || n.GetState() != v1.NodeState_NODE_STATE_UP ||
-		grant && !ReadyForWork(n) || !grant && maintenance.Full(m) {
+		grant && !maintenance.InPlace(m) && !ReadyForWork(n) || !grant && maintenance.Full(m) {
 		return reasons.New(reasons.ChangedWhilePlanning)
 	}
 	if why := freeze.MaintenanceHold(d.safeMode, d.freezes.list(), n, d.now()); why != nil {
@@ -124,7 +124,9 @@ func (d *draft) stopWith(c *storev1.AdvanceMaintenance, n *v1.Node) []string {
 // returns nil otherwise.
 func (d *draft) againstDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Result {
 	m := d.maintenance
-	if e := maintenance.Find(m, n.GetId()); !c.GetDrained() && e.GetFailure() == nil && (e.GetPhase() == maintenance.Draining || maintenance.Granted(e)) {
+	e := maintenance.Find(m, n.GetId())
+	mustStayDrained := !maintenance.InPlace(m) && e.GetFailure() == nil && (e.GetPhase() == maintenance.Draining || maintenance.Granted(e))
+	if !c.GetDrained() && mustStayDrained {
 		return refused(codeFailedPrecondition, reasons.MaintenanceHasNode, "node", n.GetId())
 	}
 	if !c.GetDrained() || c.GetAllowStop() || n.GetSettings().GetDrain() != nil || len(maintenance.GrantedMembers(m)) == 0 {

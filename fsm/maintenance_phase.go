@@ -18,16 +18,20 @@ func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
 	if e.GetPhase() == maintenance.Pending && d.since(schema.Fifth) {
 		d.notePools(e)
 	}
+	d.noteEndInPlace(e)
 	e.Phase, e.ChangeTime = phase, d.env.GetTime()
 	e.DeadlineTime, e.ReadyTime, e.Failure, e.Waiting = nil, nil, nil, nil
 	switch phase {
-	case maintenance.Draining, maintenance.Returning:
+	case maintenance.Draining:
+		e.UndoCause = nil
+		d.takeNode(e)
+	case maintenance.Returning:
 		d.takeNode(e)
 	case maintenance.Working:
 		e.BootId, e.Outcome = d.nodes.get(e.GetNode()).GetBootId(), v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_UNSPECIFIED
 		e.NoReboot = false
 		d.noteWork(e.GetNode())
-		d.emit(&v1.Event{Kind: EventMaintenanceGranted, Node: e.GetNode()})
+		d.emitGrant(e)
 	case maintenance.Baking:
 		drain := d.nodes.get(e.GetNode()).GetSettings().GetDrain()
 		d.releaseNode(e)
@@ -42,8 +46,33 @@ func (d *draft) enterPhase(e *v1.MaintenanceNode, phase v1.MaintenancePhase) {
 	})
 }
 
-// failNode stops the maintenance, and leaves the node drained.
+// emitGrant records who may run which program on a node.
+func (d *draft) emitGrant(e *v1.MaintenanceNode) {
+	m := d.maintenance
+	event := &v1.Event{Kind: EventMaintenanceGranted, Node: e.GetNode()}
+	switch {
+	case maintenance.Undoes(e):
+		event.Kind, event.Reason = EventMaintenanceUndo, e.GetUndoCause()
+		event.Message = reasons.OfEvent(EventMaintenanceUndo, "actor", m.GetActor())
+	case m.GetProgram() != "":
+		event.Message = reasons.OfEvent(EventMaintenanceGranted, "actor", m.GetActor(), "program", m.GetProgram())
+	}
+	d.emit(event)
+}
+
+// failNode stops the maintenance, and leaves the node drained unless the work is in place. If the caller can undo
+// its work, that comes first. An undo is a repair, so no rule holds its grant.
 func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
+	mayBeChanged := e.GetPhase() >= maintenance.Working
+	switch {
+	case !maintenance.Undoes(e) && mayBeChanged && d.maintenance.GetSettings().GetUndo():
+		e.UndoCause = why
+		d.enterPhase(e, maintenance.Working)
+		return
+	case maintenance.Undoes(e) && why.GetCode() != reasons.WorkUndone:
+		why = boundReason(reasons.With(reasons.New(reasons.UndoFailed, "node", e.GetNode()), why))
+	}
+	d.noteEndInPlace(e)
 	e.Failure, e.DeadlineTime, e.ReadyTime, e.Waiting = why, nil, nil, nil
 	d.maintenance.State = maintenance.Stopped
 	d.emit(&v1.Event{Kind: EventMaintenanceStopped, Node: e.GetNode(), Reason: why})
@@ -54,7 +83,7 @@ func (d *draft) failNode(e *v1.MaintenanceNode, why *v1.Reason) {
 // takeNode drains a node. It keeps an operator's drain, so that the node stays drained afterwards.
 func (d *draft) takeNode(e *v1.MaintenanceNode) {
 	m, n := d.maintenance, d.nodes.get(e.GetNode())
-	if n == nil || node.Observes(n) {
+	if n == nil || node.Observes(n) || maintenance.InPlace(m) {
 		return
 	}
 	drain := &v1.NodeDrain{CreateTime: d.env.GetTime(), Actor: m.GetActor(), Reason: m.GetReason(), Maintenance: m.GetId(), AllowStop: d.acceptsOutage(e.GetAllowStop())}
@@ -80,6 +109,7 @@ func (d *draft) giveBack(e *v1.MaintenanceNode, why *v1.Reason) {
 // releaseNode cancels the drain that this maintenance or an earlier one has made. An operator's drain stays.
 func (d *draft) releaseNode(e *v1.MaintenanceNode) {
 	switch n := d.nodes.get(e.GetNode()); {
+	case maintenance.InPlace(d.maintenance):
 	case maintenance.OwnsDrain(n):
 		d.undrainNode(n)
 	case n.GetSettings().GetDrain().GetOutlastsMaintenance():

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/view"
 	"roster/cmd/internal/word"
+	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/proto/english"
 	v1 "roster/proto/roster/v1"
@@ -18,7 +21,8 @@ import (
 func newMaintenance(sh *shell) *cobra.Command {
 	return group("maintenance", "Work on hosts in turn, without breaking a floor or the quorum",
 		`A maintenance works on one node after the other, for example to patch and reboot all hosts. It
-drains a node, and then runs your command or restarts the node's mail daemons.
+drains a node, and then runs your command or restarts the node's mail daemons. It can also roll
+out a config without drains.
 
 The cluster stores the progress. Only one maintenance can run at a time.`,
 		newMaintenanceRun(sh), newMaintenanceStatus(sh), newMaintenanceResume(sh), newMaintenanceAbort(sh))
@@ -63,6 +67,8 @@ the maintenance was:
 - If the work has begun or has failed, the node stays drained until you run
   "roster node undrain".
 
+A maintenance with --no-drain leaves no node drained, and an abort runs no undo command.
+
 If the command that you gave to "roster maintenance run" still runs for a node, Roster does not
 stop it.`,
 		Example: `  roster maintenance abort --reason "the new kernel does not boot"`,
@@ -92,7 +98,8 @@ func (f *writeFlags) acceptYes(cmd *cobra.Command) {
 func (sh *shell) printRest(m *v1.Maintenance) {
 	var drained []string
 	for _, e := range m.GetNodes() {
-		if e.GetFailure() != nil || e.GetPhase() == maintenance.Draining || maintenance.Granted(e) {
+		isLeft := e.GetFailure() != nil || e.GetPhase() == maintenance.Draining || maintenance.Granted(e)
+		if isLeft && !maintenance.InPlace(m) {
 			drained = append(drained, e.GetNode())
 		}
 	}
@@ -104,5 +111,21 @@ func (sh *shell) printRest(m *v1.Maintenance) {
 	}
 	if rest := maintenance.In(m, maintenance.Pending); len(rest) > 0 {
 		sh.printLine("To work on the nodes that have not begun, run it again with --nodes %s", strings.Join(rest, ","))
+	}
+}
+
+// printUnproven names the services that no client has used since the work. If no member answers, it prints nothing.
+func (sh *shell) printUnproven(ctx context.Context, link *connect.Link, m *v1.Maintenance) {
+	response, _ := list(ctx, sh, v1.NewNodeServiceClient(link).ListNodes, &v1.ListNodesRequest{})
+	done, nodes := maintenance.In(m, maintenance.Done), map[string][]string{}
+	for _, n := range response.GetNodes() {
+		for _, u := range n.GetUnproven() {
+			if slices.Contains(done, n.GetId()) && health.ChangedWhileServing(n, u.GetService()) {
+				nodes[u.GetService()] = append(nodes[u.GetService()], n.GetId())
+			}
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(nodes)) {
+		sh.printProse("No client has used %s on %s yet, so only its checks have passed.", service, english.Count(len(nodes[service]), "node"))
 	}
 }

@@ -31,18 +31,20 @@ import (
 
 const takeOverUsage = "also work on nodes on which another user's command may still run; first make sure that it has ended"
 
+const undoUsage = "with --no-drain: if a node fails, sh runs this `command` on this machine, with the node's id for {node}"
+
 var queueChoices = map[string]v1.MaintenanceQueue{"wait": maintenance.WaitForQueue, "keep": maintenance.KeepQueue, "move": maintenance.MoveQueue}
 
 func newMaintenanceRun(sh *shell) *cobra.Command {
 	var write writeFlags
 	var nodes []string
-	var queue string
+	var queue, undo string
 	var most, noRebootCode uint32
 	var bake, deadline, back time.Duration
-	var reboot, takeOver, allowStop bool
+	var reboot, takeOver, allowStop, noDrain bool
 	cmd := &cobra.Command{
 		Use:   "run [-- COMMAND...]",
-		Short: "Drain each node in turn, and run a command for it",
+		Short: "Run a command for each node in turn, with or without a drain",
 		Long: `Work on one node after the other, for example to patch and reboot all hosts. Roster first shows
 its plan, and asks you to confirm it. Then it does these steps for each node:
 
@@ -55,6 +57,11 @@ its plan, and asks you to confirm it. Then it does these steps for each node:
 Without COMMAND, the agent restarts the node's mail daemons instead, so that they use a new
 program or config.
 
+With --no-drain, Roster rolls out a change, such as a new config, while the nodes serve. It runs
+COMMAND for one node that may stop, waits until that node is proven, and goes on to the next.
+The node keeps its sessions, its mail and its users. If it fails, Roster runs the command in
+--undo for it, and stops.
+
 --queue says what happens to the mail in a node's queue:
 
     wait  wait until the queue is empty; if deferred mail remains, the maintenance stops
@@ -66,17 +73,23 @@ its own disk. Their users cannot read mail during the work on that node. You als
 if clients would go to sick nodes, or find no node in DNS. The plan lists these outages, and
 Roster causes only one at a time. Even with the flag, no service falls below its floor.
 
-The first failure stops the maintenance, and leaves that node drained. The exit code is then 5.
-After a failure or Ctrl-C, continue with "roster maintenance resume". For more, see
+The first failure stops the maintenance, and a drained node stays drained. The exit code is
+then 5. After a failure or Ctrl-C, continue with "roster maintenance resume". For more, see
 docs/operate/maintenance.md.`,
 		Example: `  roster maintenance run --queue keep --reboot -- ssh {node} \
     'apt-get update && apt-get -y --with-new-pkgs upgrade && systemctl reboot'
-  roster maintenance run --queue keep --nodes pool:mailbox --bake 5m`,
+  roster maintenance run --queue keep --nodes pool:mailbox --bake 5m
+  roster maintenance run --no-drain --undo './push-config {node} old' -- ./push-config {node} new`,
 		Args: commandAfterDash,
 	}
 	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "work only on the nodes of this `selector`: ids, ranges such as mail-[1-5], pool:NAME, service:NAME, region:NAME or zone:REGION/NAME, separated by commas (default all)")
 	cmd.Flags().Uint32Var(&most, "max", 1, "the largest `number` of nodes to work on at once")
-	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "after the work, a node must be ready for this `duration` before it counts as finished")
+	cmd.Flags().DurationVar(&bake, "bake", maintenance.DefaultBake, "after the work, a node must be ready for this `duration` before it counts as finished; with --no-drain, the default is 10s")
+	cmd.Flags().BoolVar(&noDrain, "no-drain", false, "run COMMAND while the node serves, and go on when the node is proven")
+	cmd.Flags().StringVar(&undo, "undo", "", undoUsage)
+	for _, onlyWithDrains := range []string{"reboot", "deadline", "queue", "max"} {
+		exclude(cmd, "no-drain", onlyWithDrains)
+	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "COMMAND reboots the host: wait for the boot, and accept the exit code 255 of a broken ssh connection")
 	cmd.Flags().Uint32Var(&noRebootCode, "no-reboot-code", 0, "with --reboot: if COMMAND exits with this `code`, it has succeeded and the host needs no reboot")
 	cmd.Flags().DurationVar(&deadline, "deadline", 0, "end a node's sessions after this `duration`; if the drain still waits for mail 10s later, the maintenance stops (default: drain_timeout in the topology)")
@@ -100,17 +113,28 @@ docs/operate/maintenance.md.`,
 			return exit.Usagef("--nodes has an empty name; fix: name nodes, or leave the flag out for all nodes")
 		case reboot && cmd.Flags().NArg() == 0:
 			return exit.Usagef("--reboot needs a command, since agents do not reboot hosts; fix: add -- ssh {node} systemctl reboot")
+		case noDrain && cmd.Flags().NArg() == 0:
+			return exit.Usagef("--no-drain needs a command; fix: add one, such as -- ssh {node} postfix reload")
+		case cmd.Flags().Changed("undo") && !noDrain:
+			return exit.Usagef("--undo needs --no-drain; fix: add it, or leave --undo out")
 		}
-		return cmp.Or(checkNoRebootCode(cmd, noRebootCode, reboot), maintain.Check(cmd.Flags().Args()))
+		return cmp.Or(checkNoRebootCode(cmd, noRebootCode, reboot), checkUndo(cmd, undo), maintain.Check(cmd.Flags().Args()))
 	})
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		settings := &v1.MaintenanceSettings{Work: workOf(command, reboot), MaxNodes: most, BakeDuration: durationpb.New(bake), ReturnTimeout: durationpb.New(back)}
 		settings.NoRebootCode, settings.AllowStop, settings.Queue = noRebootCode, allowStop, queueChoices[queue]
+		settings.NoDrain, settings.Undo = noDrain, undo != ""
+		if noDrain && !cmd.Flags().Changed("bake") {
+			settings.BakeDuration = durationpb.New(maintenance.DefaultBakeWithoutDrain)
+		}
 		if deadline > 0 {
 			settings.DrainTimeout = durationpb.New(deadline)
 		}
 		api := v1.NewMaintenanceServiceClient(link)
 		plan, unplanned := sh.planMaintenance(ctx, api, &v1.PlanMaintenanceRequest{Nodes: nodes, Settings: settings})
+		if errors.Is(unplanned, errWouldDrain) { // also a repeated request must not start it
+			return unplanned
+		}
 		if reboot && unplanned == nil {
 			if err := sh.refuseOwnReboot(ctx, link, plan.GetNodes()); err != nil {
 				return err
@@ -125,11 +149,13 @@ docs/operate/maintenance.md.`,
 			}
 			nodes = plan.GetNodes()
 		}
-		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: write.reason, TakeOver: takeOver})
+		started, err := callLong(ctx, sh, api.StartMaintenance, &v1.StartMaintenanceRequest{
+			RequestId: write.id(link), Nodes: nodes, Settings: settings, Reason: write.reason, TakeOver: takeOver, Program: maintain.Program(command),
+		})
 		if err != nil {
 			return write.outcome(err)
 		}
-		return sh.followMaintenance(ctx, link, started.GetRun(), command, most)
+		return sh.followMaintenance(ctx, link, maintain.Run{Number: started.GetRun(), Command: command, Undo: undo}, most)
 	})
 }
 
@@ -140,6 +166,15 @@ func checkNoRebootCode(cmd *cobra.Command, code uint32, reboot bool) error {
 	return nil
 }
 
+func checkUndo(cmd *cobra.Command, undo string) error {
+	if !cmd.Flags().Changed("undo") {
+		return nil
+	}
+	return exit.Usage(maintain.CheckUndo(undo))
+}
+
+var errWouldDrain = errors.New("the members do not know --no-drain, and nothing was changed; fix: upgrade them")
+
 // planMaintenance returns the plan, or an error if the member has ignored a setting that it does not know.
 func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceClient, request *v1.PlanMaintenanceRequest) (*v1.PlanMaintenanceResponse, error) {
 	plan, err := callLong(ctx, sh, api.PlanMaintenance, request)
@@ -148,6 +183,9 @@ func (sh *shell) planMaintenance(ctx context.Context, api v1.MaintenanceServiceC
 	}
 	if err == nil && plan.GetSettings().GetQueue() != request.GetSettings().GetQueue() {
 		return nil, errors.New("the members do not know --queue, and nothing was changed; fix: upgrade them, or leave it out")
+	}
+	if err == nil && plan.GetSettings().GetNoDrain() != request.GetSettings().GetNoDrain() {
+		return nil, errWouldDrain
 	}
 	return plan, err
 }
@@ -208,15 +246,17 @@ func onlyOutage(obstacle *v1.Reason) bool {
 func newMaintenanceResume(sh *shell) *cobra.Command {
 	var write writeFlags
 	var reboot, takeOver bool
+	var undo string
 	cmd := &cobra.Command{
 		Use:   "resume [-- COMMAND...]",
 		Short: "Continue a maintenance that stopped or lost its terminal",
 		Long: `Continue a maintenance after a failure, or after "roster maintenance run" was interrupted. Give
-the same COMMAND again, because the cluster does not store it. All other settings stay as they
-were.
+the same COMMAND and --undo again, because the cluster does not store them. All other settings
+stay as they were.
 
 - Nodes that are finished are skipped.
-- If COMMAND failed or was interrupted for a node, it runs again for that node.
+- If COMMAND failed, was interrupted or was undone for a node, it runs again for that node.
+- If the undo command was interrupted, it runs again, and the maintenance then stops.
 - If COMMAND succeeded and the node only came back too late, COMMAND does not run again.
 
 If another user started the maintenance, that user's COMMAND may still run. Make sure that it
@@ -227,8 +267,9 @@ has ended, and then add --take-over.`,
 	}
 	cmd.Flags().BoolVar(&reboot, "reboot", false, "changes no setting; the command fails if the maintenance was started without --reboot")
 	cmd.Flags().BoolVar(&takeOver, "take-over", false, takeOverUsage)
+	cmd.Flags().StringVar(&undo, "undo", "", undoUsage)
 	write.acceptYes(cmd)
-	checkFirst(cmd, func() error { return maintain.Check(cmd.Flags().Args()) })
+	checkFirst(cmd, func() error { return cmp.Or(checkUndo(cmd, undo), maintain.Check(cmd.Flags().Args())) })
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, command []string) error {
 		api := v1.NewMaintenanceServiceClient(link)
 		m, err := sh.awaitCallerGone(ctx, api)
@@ -242,17 +283,23 @@ has ended, and then add --take-over.`,
 			return exit.Usagef("this maintenance runs a command, which the cluster does not store; fix: give it again after --")
 		case work == maintenance.Restart && len(command) > 0, reboot && work != maintenance.Reboot:
 			return exit.Usagef("this maintenance was started without a command or without --reboot; fix: resume it the same way, or abort it and start another")
+		case m.GetSettings().GetUndo() && undo == "":
+			return exit.Usagef("this maintenance has an undo command, which the cluster does not store; fix: give it again with --undo")
+		case !m.GetSettings().GetUndo() && undo != "":
+			return exit.Usagef("this maintenance was started without --undo; fix: leave it out, or abort the maintenance and start another")
 		}
 		if m.GetSettings().GetWork() == maintenance.Reboot {
 			if err := sh.refuseOwnReboot(ctx, link, maintenance.In(m, maintenance.Pending, maintenance.Draining, maintenance.Working)); err != nil {
 				return err
 			}
 		}
-		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{RequestId: write.id(link), Id: m.GetId(), TakeOver: takeOver})
+		resumed, err := call(ctx, sh, api.ResumeMaintenance, &v1.ResumeMaintenanceRequest{
+			RequestId: write.id(link), Id: m.GetId(), TakeOver: takeOver, Program: maintain.Program(command),
+		})
 		if err != nil {
 			return write.outcome(err)
 		}
-		return sh.followMaintenance(ctx, link, resumed.GetRun(), command, m.GetSettings().GetMaxNodes())
+		return sh.followMaintenance(ctx, link, maintain.Run{Number: resumed.GetRun(), Command: command, Undo: undo}, m.GetSettings().GetMaxNodes())
 	})
 }
 
@@ -290,17 +337,15 @@ func leftOn(ctx context.Context, link *connect.Link) func(id string) string {
 	}
 }
 
-// followMaintenance does the work of a run, and prints a line for each change.
-func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, number uint64, command []string, most uint32) error {
+// followMaintenance does the work of a run, and prints a line for each change. run has its number and its commands.
+func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, run maintain.Run, most uint32) error {
 	out, progress := sh.messageStream(), maintain.Progress{Left: leftOn(ctx, link)}
-	run := maintain.Run{
-		API: v1.NewMaintenanceServiceClient(link), Number: number, Command: command, RequestID: link.RequestID, Limit: sh.connect.Call,
-		Out: out, Err: sh.err,
-		Show: func(m *v1.Maintenance, err error) {
-			for _, line := range progress.Lines(m, exit.Sentence(err), time.Now()) {
-				say(out, "%s  %s", time.Now().UTC().Format(time.TimeOnly), line)
-			}
-		},
+	run.API, run.RequestID, run.Limit = v1.NewMaintenanceServiceClient(link), link.RequestID, sh.connect.Call
+	run.Out, run.Err = out, sh.err
+	run.Show = func(m *v1.Maintenance, err error) {
+		for _, line := range progress.Lines(m, exit.Sentence(err), time.Now()) {
+			say(out, "%s  %s", time.Now().UTC().Format(time.TimeOnly), line)
+		}
 	}
 	if most == 1 && terminal.Is(sh.in) {
 		run.In = sh.in
@@ -316,6 +361,9 @@ func (sh *shell) followMaintenance(ctx context.Context, link *connect.Link, numb
 	switch m.GetState() {
 	case v1.MaintenanceState_MAINTENANCE_STATE_DONE:
 		sh.printLine("The maintenance of %s is done.", english.Count(len(m.GetNodes()), "node"))
+		if maintenance.InPlace(m) {
+			sh.printUnproven(ctx, link, m)
+		}
 		return nil
 	case maintenance.Stopped:
 		return exit.BlockedBy(maintenance.Summary(m), errors.New(reasons.Text(maintenance.Summary(m))))

@@ -103,7 +103,7 @@ func (t *table) batch(m moves) set {
 		if h.standsInWithoutUsers() && slices.ContainsFunc(t.hosts, t.recovers) {
 			continue // it will probably leave again
 		}
-		if !t.onTrial(h) && health.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
+		if !t.getsNoFurtherUsers(h) && health.StableAfterReturn(h.node, t.c.Topology.GetPolicy(), t.c.Now) && t.sinceMove() >= returnEvery {
 			due = due.Or(m.gains[i])
 		}
 	}
@@ -191,7 +191,7 @@ func (t *table) receivers(pools []*v1.Pool) (to []*host, well bool) {
 	able := t.candidates(pools)
 	ready := t.ready(able)
 	stay := slice.Filter(ready, func(h *host) bool { return h.node.GetSettings().GetDrain() == nil })
-	proven := slice.Filter(stay, func(h *host) bool { return !t.onTrial(h) })
+	proven := slice.Filter(stay, func(h *host) bool { return !t.getsNoFurtherUsers(h) })
 	for _, hosts := range [][]*host{proven, stay, ready} {
 		if len(hosts) > 0 {
 			return bestGraded(hosts), true

@@ -31,6 +31,12 @@ func (t *table) onTrial(h *host) bool {
 	return is
 }
 
+// getsNoFurtherUsers reports whether a host must prove itself first. One that was changed while it served needs no
+// further users for that, even without a verifier: the logins of its own users prove it.
+func (t *table) getsNoFurtherUsers(h *host) bool {
+	return t.onTrial(h) || health.ChangedWhileServing(h.node, "imap") && !h.owned.OfUsers().Empty()
+}
+
 // nextTrial returns the host that should get the groups of the test accounts now, and those that it lacks.
 // One account serves all hosts in turn, so a host keeps it until its trial ends or has failed. After a failure,
 // the host gets it between two visits.

@@ -16,6 +16,8 @@ import (
 type ledger struct {
 	drain, cordon                   standingOrder
 	maintenance, allowStop, removal bool
+	// inPlace is true if its last maintenance was ordered without drains.
+	inPlace bool
 	// deadline is the shortest one of its drains, or 0.
 	deadline time.Duration
 	// bake is the shortest one of its maintenances.
@@ -51,7 +53,7 @@ func (w *world) observeOrders(seen *judge.Host, h *host) {
 
 	seen.Observes, seen.Deadline, seen.Removed = h.observes, ordered.deadline, n == nil && (ordered.removal || h.Late)
 	seen.Drain, seen.Cordoned, seen.Outage = drainer(n), n.GetSettings().GetCordoned(), outageAccepted(m, n)
-	seen.KeepsMail, seen.Bake = mayKeepMail(m, h.ID), ordered.bake
+	seen.KeepsMail, seen.Bake, seen.InPlace = mayKeepMail(m, h.ID), ordered.bake, ordered.inPlace
 	// A restore and an old schema both leave nodes drained on which no work was granted.
 	oldSchema := w.story.Cluster.Schema != 0
 	seen.Granted = granted(m, n) && (ordered.offered || oldSchema || len(w.learnt.restores) > 0)

@@ -33,6 +33,8 @@ type crew struct {
 // job is a command that runs on a host.
 type job struct {
 	node string
+	// undo is true if it takes the work back.
+	undo bool
 	// until is when it ends.
 	until time.Time
 	// orphan is true if its script is gone, so that nobody reports its result.
@@ -105,7 +107,11 @@ func outageAccepted(m *v1.Maintenance, n *v1.Node) bool {
 var works = map[string]v1.MaintenanceWork{
 	"command": v1.MaintenanceWork_MAINTENANCE_WORK_COMMAND, "reboot": maintenance.Reboot, "restart": maintenance.Restart,
 	"reboot-some": maintenance.Reboot, "allow-stop": maintenance.Command,
+	"no-drain": maintenance.Command, "with-undo": maintenance.Command,
 }
+
+// drainsNothing reports whether a step orders a maintenance without drains.
+func drainsNothing(s story.Step) bool { return s.How() == "no-drain" || s.How() == "with-undo" }
 
 var queueChoices = map[string]v1.MaintenanceQueue{
 	"wait": v1.MaintenanceQueue_MAINTENANCE_QUEUE_WAIT, "keep": maintenance.KeepQueue, "move": maintenance.MoveQueue,
@@ -125,11 +131,17 @@ func (w *world) maintain(s story.Step) {
 		DrainTimeout: durationpb.New(s.Options.Duration("deadline")), ReturnTimeout: durationpb.New(90 * time.Second), AllowStop: s.How() == "allow-stop",
 		Queue: queueChoices[s.Options["queue"]],
 	}
+	if drainsNothing(s) {
+		settings.NoDrain, settings.Undo, settings.DrainTimeout = true, s.How() == "with-undo", nil
+	}
 	w.locked(func() {
 		for _, id := range s.Targets {
 			ordered := &w.host(id).ordered
 			if bake := s.Options.Duration("bake"); !ordered.maintenance || bake < ordered.bake {
 				ordered.bake = bake
+			}
+			if ordered.inPlace = drainsNothing(s); ordered.inPlace {
+				continue // it allows no drain
 			}
 			ordered.maintenance, ordered.allowStop = true, ordered.allowStop || settings.GetAllowStop()
 			ordered.limit(s.Options.Duration("deadline"))
@@ -156,17 +168,24 @@ func (w *world) runScript(api *client.Client, run uint64) {
 	w.running.Go(func() {
 		defer hangUp()
 		var commands []chan struct{}
-		for begun := map[string]bool{}; ; pause.For(ctx, statusEvery) {
+		begun := map[job]bool{}
+		begin := func(ids []string, undo bool) {
+			for _, id := range ids {
+				if j := (job{node: id, undo: undo}); !begun[j] {
+					done := make(chan struct{})
+					begun[j], commands = true, append(commands, done)
+					w.running.Go(func() { defer close(done); w.runCommand(ctx, api, run, &j) })
+				}
+			}
+		}
+		for ; ; pause.For(ctx, statusEvery) {
 			w.locked(func() { w.crew.asked = time.Now() })
 			next, err := call(ctx, insist, v1.NewMaintenanceServiceClient(api).NextMaintenanceNodes, &v1.NextMaintenanceNodesRequest{Run: run})
 			if err != nil || next.GetMaintenance().GetState() != maintenance.Running {
 				break
 			}
-			for _, id := range slices.DeleteFunc(next.GetNodes(), func(id string) bool { return begun[id] }) {
-				done := make(chan struct{})
-				begun[id], commands = true, append(commands, done)
-				w.running.Go(func() { defer close(done); w.runCommand(ctx, api, run, w.host(id)) })
-			}
+			begin(next.GetNodes(), false)
+			begin(next.GetUndoNodes(), true)
 		}
 		for _, done := range commands {
 			<-done
@@ -175,14 +194,18 @@ func (w *world) runScript(api *client.Client, run uint64) {
 }
 
 // runCommand works on a host, and reports the result.
-func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, h *host) {
+func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, j *job) {
 	var began story.Step
-	j, failure := &job{node: h.ID}, ""
+	h, failure := w.host(j.node), ""
 	w.locked(func() {
 		if began = w.crew.began; ctx.Err() == nil {
 			j.until, w.crew.jobs = time.Now().Add(began.Options.Duration("takes")), append(w.crew.jobs, j)
-			h.giveAway("host-granted")
-			h.workedWhileItBreaks = h.has(workBreaks)
+			if !drainsNothing(began) {
+				h.giveAway("host-granted")
+			}
+			if !j.undo {
+				h.workedWhileItBreaks = h.has(workBreaks)
+			}
 		}
 	})
 	w.log.say("script", "the command begins on %s", h.ID)
@@ -190,6 +213,9 @@ func (w *world) runCommand(ctx context.Context, api *client.Client, run uint64, 
 	w.locked(func() {
 		if over = over && !j.orphan; over {
 			failure, w.crew.failure = w.crew.failure, ""
+			if j.undo && failure == "" {
+				h.workedWhileItBreaks = false
+			}
 		}
 	})
 	if !over {

@@ -88,7 +88,8 @@ func maintenanceOf(m *v1.Maintenance) judge.Maintenance {
 	seen := judge.Maintenance{ID: m.GetId(), Active: maintenance.Active(m), Done: maintenance.In(m, maintenance.Done)}
 	seen.Away, seen.Back = maintenance.In(m, maintenance.Working, maintenance.Returning), maintenance.In(m, maintenance.Baking)
 	for _, n := range m.GetNodes() {
-		if n.GetFailure() != nil && n.GetOutcome() != v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED {
+		commandFailed := n.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED || n.GetUndoCause().GetCode() == reasons.WorkFailed
+		if n.GetFailure() != nil && !commandFailed {
 			seen.Failure, seen.TooSlow = n.GetFailure().GetCode(), n.GetFailure().GetCode() == reasons.DrainTookTooLong
 		}
 	}

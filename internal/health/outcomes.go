@@ -32,6 +32,9 @@ func AwaitsClientsSince(r *v1.ServiceReport) time.Time {
 	return clientsOf(r).GetChangeTime().AsTime()
 }
 
+// ServedClients reports whether a real session of a service was done since its daemon has last started or reloaded.
+func ServedClients(r *v1.ServiceReport) bool { return clientsOf(r).GetValue() == True }
+
 // FailsRealClients reports whether the real clients of a service get nothing done, whether or not that counts yet.
 func FailsRealClients(r *v1.ServiceReport) bool { return clientsOf(r).GetValue() == False }
 

@@ -1,6 +1,8 @@
 package health
 
 import (
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/internal/node"
 	v1 "roster/proto/roster/v1"
 )
@@ -25,6 +27,28 @@ func AwaitsTest(n *v1.Node, service string) bool { return UnprovenOf(n, service)
 // FailsTest reports whether a verifier's test of an unproven service has failed, and has not passed since.
 func FailsTest(n *v1.Node, service string) bool {
 	return AwaitsTest(n, service) && UnprovenOf(n, service).GetFailure() != nil
+}
+
+// WorkTime returns when the last work in place has changed a node that is still unproven, or nil.
+func WorkTime(n *v1.Node) (last *timestamppb.Timestamp) {
+	for _, u := range n.GetUnproven() {
+		if u.GetInPlace() && u.GetChangeTime().AsTime().After(last.AsTime()) {
+			last = u.GetChangeTime()
+		}
+	}
+	return last
+}
+
+// ReportPredatesWork reports whether the report of a service may still have results from before a change in place.
+func ReportPredatesWork(n *v1.Node, service string) bool {
+	u := UnprovenOf(n, service)
+	return u.GetInPlace() && !node.Report(n, service).GetCheckedWorkTime().AsTime().Equal(u.GetChangeTime().AsTime())
+}
+
+// ChangedWhileServing reports whether a service is unproven, and has served since before its change.
+func ChangedWhileServing(n *v1.Node, service string) bool {
+	u, a := UnprovenOf(n, service), node.Assignment(n, service)
+	return u.GetInPlace() && a != nil && !a.GetChangeTime().AsTime().After(u.GetChangeTime().AsTime())
 }
 
 // addProof counts a ready peer by its proof, unless it may leave its clients to other peers.
@@ -52,8 +76,11 @@ func (p Peers) WaitsForTest(n *v1.Node, service string) bool {
 }
 
 // TriesFewClients reports whether a service on a node is unproven, and its proven peers can carry most clients.
+// One that was changed while it served keeps its share until its clients fail.
 func (p Peers) TriesFewClients(n *v1.Node, service string) bool {
-	if UnprovenOf(n, service) == nil || !node.Live(n) {
+	u := UnprovenOf(n, service)
+	keepsShare := ChangedWhileServing(n, service) && u.GetFailure() == nil
+	if u == nil || keepsShare || !node.Live(n) {
 		return false
 	}
 	t := p.of(n, service)

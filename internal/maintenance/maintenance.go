@@ -52,6 +52,8 @@ const (
 	ConnectedFor = 15 * time.Second
 	// DefaultBake is the bake time if the operator names none.
 	DefaultBake = time.Minute
+	// DefaultBakeWithoutDrain is shorter, since the node needs no time to get its clients back.
+	DefaultBakeWithoutDrain = 10 * time.Second
 	// DefaultReturn is how long a host may be away if the operator names no time.
 	DefaultReturn = 15 * time.Minute
 
@@ -81,13 +83,19 @@ func Settings(s *v1.MaintenanceSettings) (*v1.MaintenanceSettings, error) {
 	if !slices.Contains([]v1.MaintenanceQueue{WaitForQueue, KeepQueue, MoveQueue}, queue) {
 		err = errors.New("settings.queue is unknown; fix: use wait, keep or move")
 	}
+	bake := DefaultBake
+	if s.GetNoDrain() {
+		bake = DefaultBakeWithoutDrain
+	}
 	return &v1.MaintenanceSettings{
 		Work: s.GetWork(), MaxNodes: max(1, s.GetMaxNodes()), DrainTimeout: s.GetDrainTimeout(), AllowStop: s.GetAllowStop(),
-		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(DefaultBake)),
+		BakeDuration:  cmp.Or(s.GetBakeDuration(), durationpb.New(bake)),
 		ReturnTimeout: cmp.Or(s.GetReturnTimeout(), durationpb.New(DefaultReturn)),
 		NoRebootCode:  s.GetNoRebootCode(),
 		Queue:         queue,
-	}, err
+		NoDrain:       s.GetNoDrain(),
+		Undo:          s.GetUndo(),
+	}, cmp.Or(err, checkInPlace(s))
 }
 
 // Active reports whether a maintenance runs or has stopped. m may be nil.

@@ -55,11 +55,14 @@ func (v *Verifier) readCluster(ctx context.Context, members grpc.ClientConnInter
 }
 
 // openDoors returns the services of users that are tested.
-func openDoors(traffic *v1.Traffic) map[door]bool {
+func openDoors(traffic *v1.Traffic) map[door]bool { return doorsWith(traffic, plan.IsTested) }
+
+// doorsWith returns the chosen ones among the servers of the services that a round tests.
+func doorsWith(traffic *v1.Traffic, chosen func(*v1.BackendServer) bool) map[door]bool {
 	open := make(map[door]bool)
 	for _, b := range traffic.GetBackends() {
 		for _, s := range b.GetServers() {
-			if plan.IsTested(s) && slices.Contains(plan.Services(), b.GetService()) {
+			if chosen(s) && slices.Contains(plan.Services(), b.GetService()) {
 				open[door{s.GetNode(), b.GetService()}] = true
 			}
 		}

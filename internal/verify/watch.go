@@ -43,9 +43,10 @@ type Watch struct {
 	nextRound, nextReport time.Time
 	// awaited counts the reports in a row after which members have asked for a further round.
 	awaited int
-	open    map[door]bool
-	opened  chan struct{}
-	logged  map[string]string
+	// open has the services that rounds test. untested has those among them that get no clients until then.
+	open, untested map[door]bool
+	opened         chan struct{}
+	logged         map[string]string
 }
 
 // RunFor works until ctx ends, or returns between two rounds after some time. The next call continues
@@ -64,6 +65,7 @@ func (w *Watch) RunFor(ctx context.Context, members grpc.ClientConnInterface, le
 		case <-ctx.Done():
 		case <-time.After(min(length-time.Since(began), time.Hour)):
 		case <-w.opened:
+			w.awaited = 0
 			w.hurry()
 		case <-w.reportDue():
 			w.report(ctx, members)
@@ -73,14 +75,15 @@ func (w *Watch) RunFor(ctx context.Context, members grpc.ClientConnInterface, le
 	}
 }
 
-// followBackends signals when a node begins to get clients, since a maintenance may wait for a round then.
+// followBackends signals when a node begins to get clients or to await a test, since a maintenance may wait for a
+// round then.
 func (w *Watch) followBackends(ctx context.Context, members grpc.ClientConnInterface) {
 	watch := v1.NewBackendServiceClient(members).WatchBackends
 	// If the watch is refused, so is the next round, which logs it.
 	_ = client.Watch(ctx, "backends", watch, &v1.WatchBackendsRequest{}, func(now *v1.WatchBackendsResponse) error {
-		before := w.open
-		w.open = openDoors(now.GetTraffic())
-		if before != nil && hasMore(w.open, before) {
+		open, untested := w.open, w.untested
+		w.open, w.untested = openDoors(now.GetTraffic()), doorsWith(now.GetTraffic(), (*v1.BackendServer).GetAwaitsTest)
+		if open != nil && (hasMore(w.open, open) || hasMore(w.untested, untested)) {
 			select {
 			case w.opened <- struct{}{}:
 			default:

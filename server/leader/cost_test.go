@@ -199,7 +199,7 @@ func TestTheDoubtfulNodesGiveTheSameChangesAsAllNodes(t *testing.T) {
 }
 
 func TestAPlacementNoticesEachFieldOfAReportUnlessItIsListed(t *testing.T) {
-	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "diagnosis", "pid", "queued_messages", "queue_kept", "retry_time", "refuses_clients", "daemon_stopped", "port_tests"}
+	unread := []string{"unplaced", "standby", "unchecked", "sessions", "detail", "diagnosis", "pid", "queued_messages", "queue_kept", "retry_time", "refuses_clients", "daemon_stopped", "port_tests", "checked_work_time"}
 	read := map[string]*v1.ServiceReport{
 		"service": {Service: "imap"}, "state": {State: v1.ServiceState_SERVICE_STATE_FAILING}, "change_time": {ChangeTime: timestamppb.Now()},
 		"check_failed_long": {CheckFailedLong: true},

@@ -21,6 +21,14 @@ const keptDaemonDown = "KEPT_DAEMON_DOWN"
 
 // baking waits until everything that a node has or is about to get has been ready for the bake time.
 func (v *maintenanceView) baking(e *v1.MaintenanceNode, n *v1.Node) verdict {
+	if v.inPlace() {
+		return v.proving(e, n)
+	}
+	return v.staying(e, n)
+}
+
+// staying decides about a node that must stay ready.
+func (v *maintenanceView) staying(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	why, failed := v.unready(n)
 	if why.GetCode() == reasons.ServiceHasGrade {
 		why = cmp.Or(v.sickSpare(n), why)

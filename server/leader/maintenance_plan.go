@@ -44,7 +44,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	rank, leader := map[*v1.Node]int{}, members.Leader()
 	for _, n := range nodes {
 		switch {
-		case n.GetSettings().GetDrain() != nil:
+		case n.GetSettings().GetDrain() != nil && !v.inPlace():
 			rank[n] = -1
 		case !v.hostsStay() && slices.Contains(v.site.On(n), leader):
 			rank[n] = 2
@@ -56,7 +56,7 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 		return cmp.Or(cmp.Compare(rank[a], rank[b]), placement.Compare(a.GetId(), b.GetId()))
 	})
 	// An aborted maintenance may have left nodes drained. The others are judged as if those were back.
-	comesBack := func(n *v1.Node) bool { return maintenance.OwnsDrain(n) && rank[n] < 0 }
+	comesBack := func(n *v1.Node) bool { return maintenance.OwnsDrain(n) && rank[n] < 0 && !v.inPlace() }
 	after := v.withUndrained(comesBack)
 	var longest, expected time.Duration
 	for _, n := range nodes {
@@ -73,7 +73,9 @@ func PlanMaintenance(ctx context.Context, state *fsm.State, topology *v1.Topolog
 	}
 	plan.LongestDuration = durationpb.New(longest)
 	plan.ExpectedDuration = durationpb.New(expected / time.Duration(max(1, min(int(settings.GetMaxNodes()), len(nodes)))))
-	plan.Notices = slices.Concat(plan.GetNotices(), after.drainWarnings(plan.GetNodes(), figures), taskreload.NoticesOfDrains(nodes...))
+	if !v.inPlace() {
+		plan.Notices = slices.Concat(plan.GetNotices(), after.drainWarnings(plan.GetNodes(), figures), taskreload.NoticesOfDrains(nodes...))
+	}
 	if !review.In(state).AnyTests(now) {
 		plan.Notices = append(plan.Notices, reasons.New(reasons.NoTestAccount))
 	}
@@ -94,7 +96,7 @@ func (v *maintenanceView) addToPlan(plan *v1.PlanMaintenanceResponse, n *v1.Node
 	if why := v.sickSpare(n); why != nil {
 		plan.Notices = append(plan.Notices, why)
 	}
-	if why := v.queueNotice(n); why != nil {
+	if why := v.queueNotice(n); why != nil && !v.inPlace() {
 		plan.Notices = append(plan.Notices, why)
 	}
 	onHost := slices.Compact(slices.Sorted(slices.Values(v.facts(n).GetOnHost())))
@@ -163,14 +165,22 @@ func (v *maintenanceView) frozen(n *v1.Node) *v1.Reason {
 // obstacles returns why a node cannot be drained and worked on now, and the outages that allowStop or
 // the topology accepts.
 func (v *maintenanceView) obstacles(n *v1.Node, allowStop bool) (against, outages []*v1.Reason) {
+	if v.inPlace() {
+		return v.obstaclesInPlace(n, allowStop)
+	}
 	if why := cmp.Or(unreachable(n), v.unsuited(n), stop.WouldNotReturn(n, v.cluster.Topology, v.cluster.Nodes)); why != nil {
 		return []*v1.Reason{why}, nil
 	}
 	answer, _ := v.site.Check(stop.Question{Nodes: []string{n.GetId()}, Drain: true, HostsStay: v.hostsStay(), AllowStop: allowStop}) // n is registered
-	for _, why := range stop.Only(answer.Against, reasons.StopBreaksQuorum) {
-		why.Code = reasons.HostNeededForQuorum // as Apply names it
+	return asApplyNamesThem(answer.Against), append(stop.Outages(answer.Notes), stop.GivenUp(answer.Warnings)...)
+}
+
+// asApplyNamesThem gives the reason about the quorum the code with which Apply refuses a grant.
+func asApplyNamesThem(against []*v1.Reason) []*v1.Reason {
+	for _, why := range stop.Only(against, reasons.StopBreaksQuorum) {
+		why.Code = reasons.HostNeededForQuorum
 	}
-	return answer.Against, append(stop.Outages(answer.Notes), stop.GivenUp(answer.Warnings)...)
+	return against
 }
 
 // unreachable returns why the agent of a node carries out no changes now, or nil.
@@ -206,7 +216,7 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 		}
 	}
 	for _, a := range n.GetAssignments() {
-		if n.GetSettings().GetCordoned() {
+		if n.GetSettings().GetCordoned() && !v.inPlace() {
 			return reasons.New(reasons.CordonLosesServices, "node", n.GetId())
 		}
 		if why := freeze.ForbiddenByNode(n, &v1.Move{Node: n.GetId(), Service: a.GetService(), Action: v1.Action_ACTION_DRAIN}); why != nil {
@@ -218,6 +228,9 @@ func (v *maintenanceView) unsuited(n *v1.Node) *v1.Reason {
 
 // expected estimates how long a node takes, without the caller's work: its drain, its start and the bake.
 func (v *maintenanceView) expected(n *v1.Node) time.Duration {
+	if v.inPlace() {
+		return rollout.ExpectedStart + v.m.GetSettings().GetBakeDuration().AsDuration()
+	}
 	drain := time.Duration(n.GetUserGroups()) * expectedGroupMove
 	for _, a := range n.GetAssignments() {
 		move := &v1.Move{Node: n.GetId(), Service: a.GetService(), Action: v1.Action_ACTION_DRAIN}
@@ -251,11 +264,15 @@ func (v *maintenanceView) usersOvertime(n *v1.Node) time.Duration {
 func (v *maintenanceView) limit(phase v1.MaintenancePhase, n *v1.Node) time.Duration {
 	settings, users := v.m.GetSettings(), min(time.Duration(n.GetUserGroups()), 1)*usersMoveWithin
 	switch {
+	case phase == maintenance.Baking && maintenance.Undoes(maintenance.Find(v.m, n.GetId())):
+		return undoneWithin + node.StartDuration(node.SlowestStart(n)) + settings.GetBakeDuration().AsDuration()
+	case phase == maintenance.Baking && v.inPlace():
+		return readyInPlaceWithin + node.StartDuration(node.SlowestStart(n)) + settings.GetBakeDuration().AsDuration()
 	case phase == maintenance.Baking:
 		return readyWithin + node.StartDuration(node.SlowestStart(n)) + settings.GetBakeDuration().AsDuration()
 	case phase == maintenance.Returning, phase == maintenance.Working && settings.GetWork() == maintenance.Restart:
 		return settings.GetReturnTimeout().AsDuration()
-	case phase != maintenance.Draining:
+	case phase != maintenance.Draining, v.inPlace():
 		return 0
 	case settings.GetDrainTimeout() != nil:
 		return settings.GetDrainTimeout().AsDuration() + rollout.StopGrace

@@ -203,6 +203,9 @@ func (v *maintenanceView) offlineUsers() *v1.Reason {
 }
 
 func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
+	if v.inPlace() {
+		return v.granting(e, n, false)
+	}
 	if !fsm.ReadyForWork(n) {
 		if why := v.hold(n); why != nil {
 			return verdict{waiting: why}
@@ -224,6 +227,11 @@ func (v *maintenanceView) draining(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	// The agent reports the end of a move some seconds after its last message.
 	moves := v.m.GetSettings().GetQueue() == maintenance.MoveQueue && node.RunningQueueMove(n) != nil
 	stops := moves || slices.ContainsFunc(n.GetReports(), func(r *v1.ServiceReport) bool { return node.StillRuns(n, r.GetService()) })
+	return v.granting(e, n, stops)
+}
+
+// granting decides whether the work on a node may begin now. stops means that something still ends there.
+func (v *maintenanceView) granting(e *v1.MaintenanceNode, n *v1.Node, stops bool) verdict {
 	switch why := v.against(e, n); {
 	case why != nil:
 		return verdict{ready: true, waiting: why}
@@ -267,6 +275,8 @@ func (v *maintenanceView) returning(e *v1.MaintenanceNode, n *v1.Node) verdict {
 	late := reasons.With(reasons.New(reasons.NodeNotBack, "node", n.GetId()), why)
 	disconnected := e.GetOutcome() == v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 	switch {
+	case why == nil && v.inPlace(): // its bake begins with new reports
+		return verdict{advance: true}
 	case why == nil && v.m.GetSettings().GetWork() != maintenance.Restart && !v.heardWithin(n, since-outlivesBy):
 		return verdict{} // soon the agent is heard again, or lags
 	case why == nil:

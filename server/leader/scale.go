@@ -44,7 +44,7 @@ func (l *Loop) scalingInput(state *fsm.State, clock time.Time, figures scale.Fig
 	in := scale.Input{
 		Now: clock, Topology: state.Effective(), Sizes: state.PoolSizes(), Keeps: state.KeepsSizes(),
 		// The next drain of a maintenance needs the reserve.
-		Reserve: maintenance.Connected(state.Maintenance(), state.Later(l.cfg.Now())),
+		Reserve: maintenance.Connected(state.Maintenance(), state.Later(l.cfg.Now())) && !maintenance.InPlace(state.Maintenance()),
 		Cluster: func() *whatif.Cluster {
 			return planner.Cluster(state, l.cfg.Timings.Over(state.Effective()), l.cfg.Now())
 		},

@@ -2,11 +2,14 @@ package rpc
 
 import (
 	"context"
+	"path"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
 	"roster/fsm"
+	"roster/fsm/schema"
 	"roster/internal/diagnosis"
 	"roster/internal/maintenance"
 	"roster/internal/slice"
@@ -77,8 +80,20 @@ func (s *maintenances) StartMaintenance(ctx context.Context, r *v1.StartMaintena
 	if why := maintenance.AgainstTakeOver(state.Maintenance(), auth.Caller(ctx).URI(), open); why != nil && !r.GetTakeOver() {
 		return nil, precondition(why)
 	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), leader.StartOfMaintenance(state, plan, r.GetReason()))
+	command := leader.StartOfMaintenance(state, plan, r.GetReason())
+	command.Program = programName(state, r.GetProgram())
+	result, err := s.Leader.write(ctx, r.GetRequestId(), command)
 	return &v1.StartMaintenanceResponse{Run: result.GetIndex()}, err
+}
+
+// programName returns what the events say about a caller's command. Its arguments may have secrets, so only its
+// first word counts. An older schema has no place for it.
+func programName(state *fsm.State, program string) string {
+	words := strings.Fields(program)
+	if len(words) == 0 || state.Cluster().GetSchema() < schema.Sixth {
+		return ""
+	}
+	return diagnosis.OneLine(path.Base(words[0]), fsm.MaxText)
 }
 
 // GetMaintenance implements MaintenanceService.
@@ -116,7 +131,8 @@ func (s *maintenances) NextMaintenanceNodes(ctx context.Context, r *v1.NextMaint
 	}
 	answer := &v1.NextMaintenanceNodesResponse{Maintenance: maintenance.Shown(state.Maintenance(), state.Node, now)}
 	if maintenance.Active(m) {
-		answer.Maintenance.Connected, answer.Nodes = !r.GetLeave(), maintenance.OpenGrants(m)
+		answer.Maintenance.Connected = !r.GetLeave()
+		answer.Nodes, answer.UndoNodes = maintenance.Orders(m)
 	}
 	return answer, nil
 }
@@ -144,7 +160,7 @@ func (s *maintenances) ResumeMaintenance(ctx context.Context, r *v1.ResumeMainte
 		}
 		return nil, precondition(why)
 	}
-	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ResumeMaintenance{Id: r.GetId()})
+	result, err := s.Leader.write(ctx, r.GetRequestId(), &storev1.ResumeMaintenance{Id: r.GetId(), Program: programName(state, r.GetProgram())})
 	return &v1.ResumeMaintenanceResponse{Run: result.GetIndex()}, err
 }
 

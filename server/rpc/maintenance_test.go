@@ -96,3 +96,25 @@ func TestARunFromAfterTheSnapshotIsNotCalledResumed(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsNameTheCallerAndTheProgramWithoutItsArguments(t *testing.T) {
+	l := serve(t)
+	l.log.Register("n-1", "imap")
+	api := v1.NewMaintenanceServiceClient(l)
+	started, err := api.StartMaintenance(t.Context(), &v1.StartMaintenanceRequest{RequestId: l.RequestID(), Settings: byCommand, Program: "/opt/push --password a/b"})
+	l.must(err)
+	for phase := maintenance.Pending; phase < maintenance.Working; phase++ {
+		l.log.Must(fsm.Command(&storev1.AskMaintenance{Run: started.GetRun()}))
+		l.log.Must(fsm.Command(&storev1.AdvanceMaintenance{Run: started.GetRun(), Node: "n-1", Phase: phase, NextPhase: phase + 1}))
+	}
+	l.log.Must(fsm.Command(&storev1.AskMaintenance{Run: started.GetRun(), Leave: true}))
+	_, err = api.ResumeMaintenance(t.Context(), &v1.ResumeMaintenanceRequest{RequestId: l.RequestID(), Program: "ssh"})
+	l.must(err)
+	caller := l.log.Machine.State().Maintenance().GetActor()
+	for kind, program := range map[string]string{fsm.EventMaintenanceStarted: "push", fsm.EventMaintenanceGranted: "push", fsm.EventMaintenanceResumed: "ssh"} {
+		e := l.log.Events(kind)[0]
+		if args := e.GetMessage().GetArgs(); args["program"] != program || e.GetActor() != caller && args["actor"] != caller {
+			t.Errorf("%s: %v", kind, e)
+		}
+	}
+}

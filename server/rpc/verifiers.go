@@ -38,7 +38,7 @@ func (s *verifyServer) ReportVerifier(ctx context.Context, r *v1.ReportVerifierR
 	if err != nil {
 		return nil, err
 	}
-	return &v1.ReportVerifierResponse{Index: result.GetIndex(), Awaited: len(review.Trials(s.Machine.State())) > 0}, nil
+	return &v1.ReportVerifierResponse{Index: result.GetIndex(), Awaited: review.In(s.Machine.State()).AwaitsRound()}, nil
 }
 
 // ForgetVerifier implements VerifyService.

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"google.golang.org/protobuf/proto"
+
 	"roster/fsm"
 	"roster/fsm/schema"
 	"roster/internal/health"
@@ -97,7 +99,8 @@ func (c *agentSession) send(ctx context.Context) error {
 	}
 	clientsChange := len(c.hub.refusedServices(state, node)) != len(c.acked.GetRefused()) ||
 		!slices.Equal(c.hub.untestedServices(state, node), c.acked.GetAwaitsTest())
-	if clientsChange || answersChanged(all, node, c.acked) || c.watchChanged(all) {
+	workEnded := !proto.Equal(health.WorkTime(node), c.acked.GetWorkTime())
+	if clientsChange || workEnded || answersChanged(all, node, c.acked) || c.watchChanged(all) {
 		return c.write(c.ack(all, node, c.acked.GetSequence()))
 	}
 	return nil
@@ -169,7 +172,7 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.SharedFaults = rule.Peers.SharedFaults(n)
 	c.acked.RepairRefusal = repairRefusal(all, n, c.acked.GetHasLeader())
 	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
-	c.acked.Drained = isDrained(n)
+	c.acked.Drained, c.acked.WorkTime = isDrained(n), health.WorkTime(n)
 	c.acked.FailingDomains = all.domains().For(n)
 	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)

@@ -96,6 +96,9 @@ func (t *sources) runningMaintenance(m *v1.Maintenance) *problem {
 
 // inMaintenance reports whether the maintenance will undrain a node.
 func (t *sources) inMaintenance(n *v1.Node) bool {
+	if maintenance.InPlace(t.s.GetMaintenance()) {
+		return false
+	}
 	e := maintenance.Find(t.s.GetMaintenance(), n.GetId())
 	return e.GetPhase() == maintenance.Draining || maintenance.Granted(e) || e.GetFailure() != nil
 }

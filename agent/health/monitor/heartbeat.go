@@ -87,6 +87,7 @@ func (m *Monitor) Hear(ack *v1.HeartbeatAck) {
 	if at := ack.GetFailureTime(); at != nil && !at.AsTime().Equal(m.failure) {
 		m.failure, m.failureHeard, newFailure = at.AsTime(), m.acked, true
 	}
+	m.followWork(ack.GetWorkTime())
 	for _, c := range m.checks {
 		// If the shared store has failed, all nodes must find out before one ends sessions.
 		if newFailure && c.state.Status != check.Fails {

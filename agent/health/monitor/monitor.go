@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"roster/agent/health/report"
 	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
@@ -47,6 +49,9 @@ type Monitor struct {
 	led time.Time
 	// failure is the last failure time that a member has sent. It first arrived at failureHeard.
 	failure, failureHeard time.Time
+	// work is the last work time that a member has sent, or nil. It first arrived at workHeard.
+	work      *timestamppb.Timestamp
+	workHeard time.Time
 }
 
 // New returns a monitor for the services of a config, and for their daemons.

@@ -64,6 +64,7 @@ func (s *Service) facts(now time.Time) report.Facts {
 		IdleCheck: s.daemon.idleResult(), Certificate: s.certificate, Blocks: s.daemon.blocks(),
 		DrainsSick: s.drainsSick(), RefusesClients: s.refuses,
 		Signals: s.signals, Earlier: s.earlier, StartDuration: s.daemon.starts.reported(), PortTests: s.portTests,
+		CheckedWork: s.checkedWork(),
 	}
 }
 

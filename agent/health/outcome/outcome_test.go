@@ -286,3 +286,21 @@ func TestALogThatCannotBeReadOrHasNoSessionsIsNotTried(t *testing.T) {
 		h.is(awaits)
 	})
 }
+
+func TestOnlyASessionFromAfterAChangeProvesIt(t *testing.T) {
+	onHost(t, func(h *host) {
+		h.log("done ann")
+		h.is(serves)
+		h.log("done ben")
+		time.Sleep(Interval / 2)
+		h.part.Forget()
+		_ = h.part.Try(h.Context(), checkpart.Attempt{FailsBeside: func(string, string) bool { return false }, Answers: func(string) bool { return true }}) // it reads that line
+		h.is(awaits)
+		h.log("done eve")
+		h.is(serves)
+
+		h.startAgent()
+		h.part.Forget()
+		h.is(awaits)
+	})
+}

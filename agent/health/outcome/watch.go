@@ -32,6 +32,8 @@ type Watch struct {
 
 	mu      sync.Mutex
 	tallies map[string]*tally
+	// countsFrom is the earliest beginning of a session that counts.
+	countsFrom time.Time
 	// saved is the content of the record. Its Services are nil until that has been read.
 	saved record
 }
@@ -53,6 +55,7 @@ func (w *Watch) Part(service string) checkpart.Part {
 		Name: checkpart.Clients, Service: service, Does: "real clients get their work done", Interval: Interval,
 		Try:      func(ctx context.Context, attempt checkpart.Attempt) error { return w.try(ctx, service, attempt) },
 		Retry:    func() { w.change(service, (*tally).retry) },
+		Forget:   w.forget,
 		LastDone: func() time.Time { return w.LastDone(service) },
 	}
 }
@@ -85,6 +88,16 @@ func (w *Watch) LastDone(service string) time.Time {
 		return read
 	}
 	return read.Add(-Interval)
+}
+
+// forget is like a reload, for a change that the log may not show. The lines of earlier sessions may still be unread.
+func (w *Watch) forget() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.countsFrom = time.Now().Add(Interval)
+	for _, t := range w.tallies {
+		t.load()
+	}
 }
 
 // change changes the tally of a service, and returns a copy of the result.
@@ -147,7 +160,11 @@ func (w *Watch) look(ctx context.Context, attempt checkpart.Attempt) {
 		w.mu.Unlock()
 	}
 	for _, s := range sessions {
-		w.change(s.Service, func(t *tally) { t.add(s, now) })
+		w.change(s.Service, func(t *tally) {
+			if !s.Began.Before(w.countsFrom) {
+				t.add(s, now)
+			}
+		})
 	}
 }
 
@@ -189,7 +206,11 @@ func (w *Watch) recall(now time.Time) {
 	}
 	w.follower.process = w.saved.Process
 	for service, was := range w.saved.Services {
-		w.change(service, func(t *tally) { t.standing, t.lastFailed = was, now })
+		w.change(service, func(t *tally) {
+			if t.standing, t.lastFailed = was, now; !w.countsFrom.IsZero() {
+				t.load() // the record is from before the change
+			}
+		})
 	}
 }
 

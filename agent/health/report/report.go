@@ -61,6 +61,8 @@ type Facts struct {
 	StartDuration time.Duration
 	// PortTests are its results for the same service on silent nodes.
 	PortTests []*v1.PortTest
+	// CheckedWork is the last work time after which all its checks have been repeated, or nil.
+	CheckedWork *timestamppb.Timestamp
 }
 
 // Block says why a daemon must get no clients although it answers. The zero value blocks nothing.
@@ -90,7 +92,7 @@ func Of(f Facts, last *v1.ServiceReport, now time.Time) *v1.ServiceReport {
 	if f.StartDuration > 0 {
 		r.StartDuration = durationpb.New(f.StartDuration)
 	}
-	r.Certificate, r.PortTests = f.Certificate, f.PortTests
+	r.Certificate, r.PortTests, r.CheckedWorkTime = f.Certificate, f.PortTests, f.CheckedWork
 	r.Unchecked = checked.Began.IsZero() && node.Serves(r) && !health.OfReport(r).MayLoseClients
 	r.RefusesClients = f.RefusesClients && r.GetState() != starting
 	r.Signals = f.signals(r, last, now)

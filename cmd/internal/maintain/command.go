@@ -1,9 +1,11 @@
 package maintain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -28,9 +30,15 @@ const (
 	endsWithin = 10 * time.Second
 )
 
-// job is the work on one node.
-type job struct {
+// order asks for the work on one node, or for its undo.
+type order struct {
 	node string
+	undo bool
+}
+
+// job carries out an order.
+type job struct {
+	order
 	// rebooted is closed, through reboot, when the host has a new boot id.
 	rebooted chan struct{}
 	reboot   sync.Once
@@ -48,6 +56,26 @@ func Check(command []string) error {
 		return fmt.Errorf("the command cannot run: %w\n  fix: give the program and each argument separately; for a shell, write -- sh -c '…'", err)
 	}
 	return nil
+}
+
+// CheckUndo returns an error if sh cannot read an undo command. That must not show only when the command is needed.
+func CheckUndo(line string) error {
+	if strings.TrimSpace(line) == "" {
+		return errors.New("--undo is empty; fix: give a command, or leave the flag out")
+	}
+	if out, err := exec.Command("sh", "-n", "-c", line).CombinedOutput(); err != nil {
+		return fmt.Errorf("sh cannot read --undo: %s; fix: check its quotes", cmp.Or(strings.TrimSpace(string(out)), err.Error()))
+	}
+	return nil
+}
+
+// Program returns what the cluster may know of a command: its program, without arguments.
+func Program(command []string) string {
+	if len(command) == 0 {
+		return ""
+	}
+	program, _, _ := strings.Cut(command[0], " ")
+	return filepath.Base(program)
 }
 
 // work runs the command for a node, and reports its result. An interrupted command has no result,
@@ -73,19 +101,34 @@ func resultOf(node string, err error, settings *v1.MaintenanceSettings) *v1.Repo
 	case errors.Is(err, errHung), exited && ended.ExitCode() == sshBroke && settings.GetWork() == maintenance.Reboot:
 		result.Outcome = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_DISCONNECTED
 	default:
-		result.Outcome, result.Detail = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED, "the command ended with "+err.Error()
+		result.Outcome, result.Detail = v1.MaintenanceOutcome_MAINTENANCE_OUTCOME_FAILED, "the command ended with "+withoutPath(err).Error()
 	}
 	return result
+}
+
+// withoutPath leaves the program out of the error of a start. It may be a whole command line, and events keep the error.
+func withoutPath(err error) error {
+	if start, is := errors.AsType[*fs.PathError](err); is {
+		return start.Err
+	}
+	if search, is := errors.AsType[*exec.Error](err); is {
+		return search.Err
+	}
+	return err
 }
 
 // errHung means that ssh still waited for a host that had rebooted, and was ended.
 var errHung = errors.New("ssh did not notice the reboot")
 
 func (r Run) execute(ctx context.Context, j *job, reboots bool) error {
-	if len(r.Command) == 0 {
+	command := r.Command
+	if j.undo {
+		command = []string{"sh", "-c", r.Undo}
+	}
+	if len(command) == 0 || j.undo && r.Undo == "" {
 		return errors.New("no command")
 	}
-	argv := slice.Map(r.Command, func(argument string) string { return strings.ReplaceAll(argument, Placeholder, j.node) })
+	argv := slice.Map(command, func(argument string) string { return strings.ReplaceAll(argument, Placeholder, j.node) })
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
 	defer watch.Wait()

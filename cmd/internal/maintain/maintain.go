@@ -31,6 +31,8 @@ type Run struct {
 	Number uint64
 	// Command has the program and its arguments. It is empty if agents do the work.
 	Command []string
+	// Undo is a command line for sh that takes the work on a node back. It may be empty.
+	Undo string
 	// RequestID returns a new request id. Limit bounds the time of one call.
 	RequestID func() string
 	Limit     func(context.Context) (context.Context, context.CancelFunc)
@@ -45,7 +47,7 @@ type Run struct {
 // the last state. It continues while no member answers or there is no leader.
 func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 	var commands sync.WaitGroup
-	jobs := map[string]*job{}
+	jobs := map[order]*job{}
 	defer func() {
 		commands.Wait()
 		r.leave(ctx)
@@ -72,15 +74,15 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 		default:
 			last = answer.GetMaintenance()
 			r.Show(last, nil)
-			for _, node := range answer.GetNodes() {
-				if jobs[node] == nil && !refused { // a run gets each node once
-					j := &job{node: node, ended: make(chan struct{}), rebooted: make(chan struct{})}
-					jobs[node], busy = j, true
+			for _, o := range ordersIn(answer) {
+				if jobs[o] == nil && !refused { // a run gets each order once
+					j := &job{order: o, ended: make(chan struct{}), rebooted: make(chan struct{})}
+					jobs[o], busy = j, true
 					commands.Go(func() { r.work(ctx, j, answer.GetMaintenance().GetSettings()) })
 				}
 			}
-			for node, j := range jobs {
-				if maintenance.Find(last, node).GetRebooted() {
+			for _, j := range jobs {
+				if maintenance.Find(last, j.node).GetRebooted() {
 					j.reboot.Do(func() { close(j.rebooted) })
 				}
 			}
@@ -94,8 +96,18 @@ func (r Run) Follow(ctx context.Context) (last *v1.Maintenance, err error) {
 	}
 }
 
+func ordersIn(answer *v1.NextMaintenanceNodesResponse) (all []order) {
+	for _, node := range answer.GetNodes() {
+		all = append(all, order{node: node})
+	}
+	for _, node := range answer.GetUndoNodes() {
+		all = append(all, order{node: node, undo: true})
+	}
+	return all
+}
+
 // endOf returns the error with which a run ends. After an abort, no member takes the results of jobs.
-func endOf(last *v1.Maintenance, jobs map[string]*job, err error) error {
+func endOf(last *v1.Maintenance, jobs map[order]*job, err error) error {
 	if last.GetState() != v1.MaintenanceState_MAINTENANCE_STATE_ABORTED {
 		for _, j := range jobs {
 			err = cmp.Or(err, j.err)

@@ -103,7 +103,7 @@ func (p *Progress) news(m *v1.Maintenance, e *v1.MaintenanceNode, now time.Time)
 	switch {
 	case e.GetPhase() == maintenance.Done:
 		return fmt.Sprintf("%s (%d of %d)", step, len(maintenance.In(m, maintenance.Done)), len(m.GetNodes()))
-	case e.GetPhase() < was.phase:
+	case e.GetPhase() < was.phase && !maintenance.InPlace(m):
 		step = "put back, and " + step
 	}
 	return with(step, held)
@@ -115,7 +115,7 @@ func (p *Progress) reminders(m *v1.Maintenance, now time.Time) (lines []string) 
 		if step == "" || e.GetPhase() == maintenance.Done {
 			continue
 		}
-		if e.GetPhase() == maintenance.Draining && held == "" && p.Left != nil {
+		if e.GetPhase() == maintenance.Draining && held == "" && p.Left != nil && !maintenance.InPlace(m) {
 			held = p.Left(e.GetNode())
 		}
 		if e.GetPhase() == maintenance.Baking && e.GetReadyTime() == nil {

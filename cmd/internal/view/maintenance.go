@@ -35,6 +35,9 @@ const (
 )
 
 func maintenanceSteps(s *v1.MaintenanceSettings) string {
+	if s.GetNoDrain() {
+		return stepsInPlace(s)
+	}
 	work := workTexts[s.GetWork()]
 	if code := s.GetNoRebootCode(); code > 0 {
 		work += fmt.Sprintf(" unless it exits with %d", code)
@@ -83,14 +86,16 @@ func Maintenance(look Look, m *v1.Maintenance, left func(node string) string) st
 	t := look.table("NODE", "PHASE", "SINCE", "DETAIL")
 	firstWith := map[string]string{}
 	for _, e := range m.GetNodes() {
-		phase := table.Paint(nil, phaseWords(e.GetPhase()))
-		if e.GetFailure() != nil {
+		phase := table.Paint(nil, phaseWords(m, e))
+		if e.GetFailure().GetCode() == reasons.WorkUndone {
+			phase = table.Paint(look.Paint.Warn, "undone")
+		} else if e.GetFailure() != nil {
 			phase = table.Paint(look.Paint.Warn, "failed")
 		}
 		detail := reasons.Text(cmp.Or(e.GetFailure(), unusualWait(e)))
 		if detail == "" && e.GetNoReboot() {
 			detail = noReboot
-		} else if detail == "" && e.GetPhase() == maintenance.Draining {
+		} else if detail == "" && e.GetPhase() == maintenance.Draining && !maintenance.InPlace(m) {
 			detail = left(e.GetNode())
 		}
 		if cause := CauseOfWait(e); e.GetPhase() == maintenance.Pending && detail != "" {
@@ -123,14 +128,17 @@ func WithDownNodes(m *v1.Maintenance, s *v1.Status) *v1.Maintenance {
 }
 
 // phaseWords returns a phase in the words of [MaintenanceStep].
-func phaseWords(phase v1.MaintenancePhase) string {
-	switch phase {
-	case maintenance.Pending:
+func phaseWords(m *v1.Maintenance, e *v1.MaintenanceNode) string {
+	switch phase := e.GetPhase(); {
+	case maintenance.Undoes(e):
+		return "being undone"
+	case phase == maintenance.Pending, phase == maintenance.Draining && maintenance.InPlace(m):
 		return waitsForItsTurn
-	case maintenance.Baking:
+	case phase == maintenance.Baking:
 		return "must stay ready"
+	default:
+		return word.Of(phase)
 	}
-	return word.Of(phase)
 }
 
 // CauseOfWait returns a key that is equal for nodes that wait for the same cause.
@@ -143,7 +151,7 @@ func CauseOfWait(e *v1.MaintenanceNode) string {
 
 // unusualWait returns what a node waits for, or nil if that belongs to every restart or reboot.
 func unusualWait(e *v1.MaintenanceNode) *v1.Reason {
-	usual := []string{reasons.AgentLags, reasons.DaemonsStillRun, reasons.ServiceStarting, reasons.StartsPending}
+	usual := []string{reasons.AgentLags, reasons.DaemonsStillRun, reasons.ServiceStarting, reasons.StartsPending, reasons.ChecksPending}
 	if maintenance.Granted(e) {
 		usual = append(usual, reasons.NodeDown, reasons.NodeSuspect, reasons.NotRebooted)
 	}
@@ -161,11 +169,15 @@ func unusualWait(e *v1.MaintenanceNode) *v1.Reason {
 func MaintenanceStep(m *v1.Maintenance, e *v1.MaintenanceNode) (step, held string) {
 	settings, held := m.GetSettings(), reasons.Text(unusualWait(e))
 	switch phase := e.GetPhase(); {
+	case e.GetFailure().GetCode() == reasons.WorkUndone:
+		return "it works again", ""
 	case e.GetFailure() != nil:
 		return "failed", ""
 	case phase == maintenance.Pending && held == "":
 	case phase == maintenance.Pending:
 		step = waitsForItsTurn
+	case phase != maintenance.Done && maintenance.InPlace(m):
+		return stepInPlace(e, held)
 	case phase == maintenance.Draining:
 		return drainStep(e, held)
 	case phase == maintenance.Working && settings.GetWork() == maintenance.Restart:

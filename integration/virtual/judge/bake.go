@@ -60,7 +60,8 @@ func (c *checker) bakeOfMaintenance() {
 			continue // the operator has taken it out of the cluster, so it is never to serve again
 		}
 		served := c.firstToServe(c.workedOn[node], func(s Start) bool { return s.Node == node })
-		if served.IsZero() && c.servedBefore[node] && !c.excused(c.given(FaultyHost, !c.calmWork)) {
+		mustReturn := c.servedBefore[node] && !c.look.Hosts[node].InPlace
+		if served.IsZero() && mustReturn && !c.excused(c.given(FaultyHost, !c.calmWork)) {
 			c.breaks(RuleWork, "never-served-again", "%s served before the maintenance, and is done without having served again", node)
 		}
 		c.mustHaveBaked("maintenance", node, later(c.workedOn[node], served), c.look.Hosts[node].Bake)

@@ -96,6 +96,8 @@ type Host struct {
 	Outage bool
 	// Granted is true from the grant of a maintenance until the node is undrained.
 	Granted bool
+	// InPlace is true if the operator has ordered its last maintenance without drains.
+	InPlace bool
 	// KeepsMail is true during its turn in a maintenance with `--queue keep`.
 	KeepsMail bool
 

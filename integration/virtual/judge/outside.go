@@ -92,7 +92,8 @@ func (c *checker) usersOfBrokenHosts() {
 	for _, node := range slices.Concat(m.Back, m.Done) {
 		h := c.look.Hosts[node]
 		suffers := func(u User) bool { return !u.WithVerifier && u.isOpenOn(node) }
-		if h.BrokenByWork && slices.ContainsFunc(c.look.Users, suffers) && !c.excused(c.given(FaultyHost, !c.calmWork)) {
+		keepsItsUsers := h.InPlace // worksInPlace judges it
+		if h.BrokenByWork && !keepsItsUsers && slices.ContainsFunc(c.look.Users, suffers) && !c.excused(c.given(FaultyHost, !c.calmWork)) {
 			c.breaks(RuleUsers, "broken-host-gets-users", "%s has users, although the work has broken it, and a verifier watches", node)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // Planned work keeps the quorum, and cuts no session early. A node gets no clients while granted
-// work runs on it.
+// work runs on it, unless the operator has asked for work without a drain.
 
 type workState struct {
 	// ended has the maintenances that were done or aborted.
@@ -19,7 +19,9 @@ func (c *checker) work() {
 	for _, node := range sortedKeys(c.look.Hosts) {
 		h, was := c.look.Hosts[node], c.before.Hosts[node]
 		c.keepsMail(node)
-		if h.Work {
+		if h.InPlace {
+			c.worksInPlace(node)
+		} else if h.Work {
 			c.closedForWork(node)
 		}
 		if h.Work && !was.Work {
@@ -45,6 +47,27 @@ func (c *checker) closedForWork(node string) {
 	for _, service := range sortedKeys(h.Services) {
 		if state := h.Services[service].State; state == Works || state == Sick {
 			c.breaks(RuleWork, cause, "%s accepts clients of %s while a command runs on it", node, service)
+		}
+	}
+}
+
+// worksInPlace judges a node of a maintenance without drains. It is the only one with a command. While that runs, or
+// has left it broken, it gets no further users unless another host has failed.
+func (c *checker) worksInPlace(node string) {
+	h := c.look.Hosts[node]
+	if !h.Work && !h.BrokenByWork {
+		return
+	}
+	c.tally.Cases[RuleWork]++
+	others := slices.DeleteFunc(sortedKeys(c.look.Hosts), func(other string) bool { return other == node })
+	if h.Work && slices.ContainsFunc(others, func(other string) bool { return c.look.Hosts[other].Work }) {
+		c.breaks(RuleWork, "two-in-place", "a command runs on %s and on another node, and neither is drained", node)
+	}
+	for _, u := range c.look.Users {
+		wasThere := func(was User) bool { return was.Name == u.Name && was.Store == u.Store && was.isOpenOn(node) }
+		arrives := !u.WithVerifier && !u.IsVerifier && u.isOpenOn(node) && !slices.ContainsFunc(c.before.Users, wasThere)
+		if arrives && !c.excused(c.recentFault(others...)) {
+			c.breaks(RuleUsers, "changed-host-gets-users", "%s gets the user %s, although it has not proven itself", node, u.Name)
 		}
 	}
 }

@@ -82,6 +82,9 @@ type Part struct {
 	MayNotFit bool
 	// Retry ends the waits of the part after `node retry`. It must be quick, and may be nil.
 	Retry func()
+	// Forget is for a part that judges the work of others. What has begun until now no longer counts, because the
+	// daemon was changed. It must be quick, and is nil for other parts.
+	Forget func()
 	// LastDone is for a part that judges the work of others. It returns when the newest work that succeeded began, or
 	// zero. An attempt that passes shows nothing about a later time. It must be quick, and is nil for other parts.
 	LastDone func() time.Time

@@ -52,6 +52,9 @@ type Question struct {
 	AllowStop bool
 	// KeepQueue accepts that queued mail waits until the nodes return.
 	KeepQueue bool
+	// InPlace means that the nodes go on serving, and stop only if the work on them goes wrong. They keep
+	// their mail and their users.
+	InPlace bool
 }
 
 // Answer says yes if Against is empty.
@@ -73,6 +76,9 @@ func (s Site) Check(q Question) (Answer, error) {
 	ids := slices.Compact(slices.SortedFunc(slices.Values(q.Nodes), placement.Compare))
 	asked := slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool { return slices.Contains(ids, n.GetId()) })
 	nodes, floors, waiting := s.Cluster.Nodes, s.Cluster.Floors, findAwaited(s.Cluster, ids)
+	if !q.Drain { // a drain waits for the proof of such a node by itself
+		nodes = s.withoutChanging(ids)
+	}
 	check, err := waiting.checkStop(nodes, floors, ids, q.AllowStop)
 	if err != nil {
 		return Answer{}, err
@@ -107,13 +113,24 @@ func (s Site) Check(q Question) (Answer, error) {
 	return a, nil
 }
 
+// withoutChanging returns the nodes, except those other than ids whose daemons a maintenance's command may stop now.
+func (s Site) withoutChanging(ids []string) []*v1.Node {
+	changing := maintenance.ChangesInPlace(s.Maintenance)
+	if len(changing) == 0 {
+		return s.Cluster.Nodes
+	}
+	return slice.Filter(s.Cluster.Nodes, func(n *v1.Node) bool {
+		return slices.Contains(ids, n.GetId()) || !slices.Contains(changing, n.GetId())
+	})
+}
+
 // checkNode adds what concerns one node alone.
 func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	// Sessions that do not drain yet are only cut.
 	if used := node.InUse(n); !used.None() {
 		awaited := node.Ending(n)
 		awaited.Queued, awaited.Uncounted = used.Queued, used.Uncounted
-		if q.KeepQueue {
+		if q.KeepQueue || q.InPlace {
 			awaited.Queued, awaited.Uncounted = 0, false
 		}
 		a.add(q.Drain || awaited.None(), used.Reason(n.GetId()))
@@ -121,7 +138,7 @@ func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
 	s.checkUsers(a, n, q)
 	a.add(false, WouldNotStart(n))
 	if health.GoesOnSending(n) {
-		a.add(q.AllowStop, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
+		a.add(q.AllowStop || q.InPlace, reasons.New(reasons.GoesOnSending, "node", n.GetId()))
 	}
 	if why := WouldNotReturn(n, s.Cluster.Topology, s.Cluster.Nodes); why != nil {
 		a.Warnings = append(a.Warnings, why)
@@ -140,7 +157,7 @@ func (s Site) checkUsers(a *Answer, n *v1.Node, q Question) {
 	if q.Drain {
 		a.Warnings = append(a.Warnings, reasons.New(reasons.UsersMove, share...))
 	} else {
-		a.add(q.AllowStop, reasons.New(reasons.UsersOnNode, share...))
+		a.add(q.AllowStop || q.InPlace, reasons.New(reasons.UsersOnNode, share...))
 	}
 }
 

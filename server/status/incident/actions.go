@@ -29,7 +29,7 @@ var orders = []string{
 // reactions are what Roster does about a failure.
 var reactions = []string{
 	fsm.EventFenceDone, fsm.EventFenceFailed, fsm.EventSafeModeEntered, fsm.EventSafeModeExited, fsm.EventCanaryFailed,
-	fsm.EventMaintenanceStopped, fsm.EventTopologyRolledBack, fsm.EventFreezeExpired,
+	fsm.EventMaintenanceUndo, fsm.EventMaintenanceStopped, fsm.EventTopologyRolledBack, fsm.EventFreezeExpired,
 }
 
 // progress shows how far planned work is.

@@ -62,7 +62,10 @@ func (p Proofs) Of(n *v1.Node) (all []*v1.Unproven) {
 // the service. If its agent cannot see those either, there is nothing to wait for.
 func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven bool) {
 	service, report := u.GetService(), node.Report(n, u.GetService())
-	next = &v1.Unproven{Service: service, ChangeTime: u.GetChangeTime()}
+	if u.GetInPlace() && slices.Contains(p.reports.changing, n.GetId()) || health.ReportPredatesWork(n, service) {
+		return u, false // only what follows the work counts
+	}
+	next = &v1.Unproven{Service: service, ChangeTime: u.GetChangeTime(), InPlace: u.GetInPlace()}
 	works := health.Working(n, service) && !health.FailsRealClients(report)
 	for _, v := range p.awaitedBy(u) {
 		result, failure := pending, (*v1.Reason)(nil)
@@ -179,6 +182,15 @@ func (p Proofs) failsEverywhere(v *v1.Verifier, service string) bool {
 		return path.GetFailures() >= evidence.FailuresInARow && n != nil && health.UnprovenOf(n, service) == nil
 	}
 	return evidence.AnyPathOf(v, service, failsOnProven) && !evidence.AnyPathOf(v, service, passed)
+}
+
+// AwaitsRound reports whether an unproven node waits for a round, and no new way for clients tells the verifiers so.
+func (r Reports) AwaitsRound() bool {
+	return len(r.trials()) > 0 || slices.ContainsFunc(r.Nodes, func(n *v1.Node) bool {
+		return slices.ContainsFunc(n.GetUnproven(), func(u *v1.Unproven) bool {
+			return u.GetAwaitsTest() && health.ChangedWhileServing(n, u.GetService())
+		})
+	})
 }
 
 // AnyTests reports whether a verifier works, and has seen a service pass.

@@ -14,6 +14,7 @@ import (
 	"roster/fsm"
 	"roster/fsm/planner"
 	"roster/internal/evidence"
+	"roster/internal/maintenance"
 	"roster/proto/reasons"
 	v1 "roster/proto/roster/v1"
 )
@@ -23,6 +24,8 @@ type Reports struct {
 	evidence.Reports
 	// owners returns the nodes that should have groups of users.
 	owners func() []string
+	// changing has the nodes that serve while a command may change them.
+	changing []string
 }
 
 // In returns the reports in a state.
@@ -34,7 +37,7 @@ func In(s *fsm.State) Reports {
 		}
 		return ids
 	}
-	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers(), owners: owners}
+	return Reports{Nodes: s.Nodes(), Renderers: s.Renderers(), Verifiers: s.Verifiers(), owners: owners, changing: maintenance.ChangesInPlace(s.Maintenance())}
 }
 
 // Reasons returns one sentence for each fault, with all nodes and services that share it.

@@ -127,7 +127,9 @@ func (w Work) Disproved() *v1.Reason {
 			return evidence.ShouldServe(a) && v.GetRoundTime().AsTime().After(evidence.StartOf(a))
 		}
 		for _, i := range slices.Backward(w.reports.FailedPaths(v, evidence.FailuresInARow)) { // nodes before public addresses
-			if slices.ContainsFunc(w.causeOf(i).GetAssignments(), wasTried) {
+			n := w.causeOf(i)
+			followsWork := v.GetRoundTime().AsTime().After(health.WorkTime(n).AsTime())
+			if followsWork && slices.ContainsFunc(n.GetAssignments(), wasTried) {
 				return withoutFix(i.Why)
 			}
 		}

@@ -27,7 +27,7 @@ func drainsAfter(state *fsm.State) *whatif.Drains {
 	}
 	plan, _ := rollout.Forward(cluster.Rollout(cluster.Topology, target))
 	later := whatif.DrainsOf(plan)
-	if m := state.Maintenance(); m.GetState() == maintenance.Running {
+	if m := state.Maintenance(); m.GetState() == maintenance.Running && !maintenance.InPlace(m) {
 		for _, id := range maintenance.In(m, maintenance.Pending) {
 			n := state.Node(id)
 			for _, a := range n.GetAssignments() {
