@@ -94,7 +94,11 @@ func (d *draft) markUp(n *v1.Node) {
 // removeNode deletes a node's record. Its agent is refused from now on, but the
 // services on the host continue to run.
 func (d *draft) removeNode(before *v1.Node, c *storev1.RemoveNode) *storev1.Result {
-	if !c.GetForce() {
+	if c.GetDrained() {
+		if why := cmp.Or(node.LocalMailboxes(before), node.NotEmpty(before)); why != nil {
+			return &storev1.Result{Refusal: &storev1.Refusal{Code: codeFailedPrecondition, Reason: why}}
+		}
+	} else if !c.GetForce() {
 		if before.GetState() != v1.NodeState_NODE_STATE_DOWN {
 			return refused(codeFailedPrecondition, reasons.NodeInUse, "node", c.GetId(), "down", "no")
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,28 +19,47 @@ import (
 
 func newNodeRemove(sh *shell) *cobra.Command {
 	var write nodeWrite
-	var force bool
+	var force, drain bool
+	var deadline time.Duration
 	cmd := &cobra.Command{
 		Use:   "remove NODE",
-		Short: "Remove a node from the cluster",
-		Long: `Remove a node from the cluster permanently. The usual steps are:
+		Short: "Remove a node from the cluster, or retire its host",
+		Long: `Remove a node from the cluster permanently. To retire a host that runs, add --drain. Roster then
+does these steps:
 
-1. Run "roster node drain NODE --wait", so that the node has no services and no queued mail.
-2. Stop the node's agent, and wait until the node is down.
-3. Run this command.
+1. It drains the node, and moves the node's queued mail to other nodes.
+2. If a member runs on the host, it removes that member. For that, you must be an admin.
+3. It removes the node, once that has no services, no mail and no users.
 
-If you cannot drain the node, for example because its host is lost, add --force. Services can
-then fall below their floors, and no other node delivers the mail in the node's queue.
+It changes nothing if the host has local mailboxes, or if a floor or the quorum needs the host.
+The command exits with 3 if the time limit passes, and with 5 if you must do something first,
+for example because a message cannot move. After that or after Ctrl-C, run it again to
+continue. To keep the host instead, run "roster node undrain".
 
-The command stops no service on the host. If a member runs there, the member stays in the
-cluster.
+Without --drain, the node must be down, and must have no services and no queued mail. If the
+host is lost, add --force. Services can then fall below their floors, and no other node delivers
+the mail in the node's queue. Without --drain, the command stops no service and removes no
+member.
 
 The node's agent cannot connect again. To add the host again, move the agent's data folder
 away, and run "roster agent join" with a new token.`,
+		Example: `  roster node remove mail-3 --drain --deadline 30m`,
 	}
+	cmd.Flags().BoolVar(&drain, "drain", false, "first drain the node, move its queued mail, and remove the member on its host; wait at most --timeout (default 1h)")
+	cmd.Flags().DurationVar(&deadline, "deadline", 0, "with --drain: end the sessions after this `duration` at the latest, such as 30m")
 	cmd.Flags().BoolVar(&force, "force", false, "remove the node even if it is up, or still has services or queued mail")
+	exclude(cmd, "drain", "force")
+	checkFirst(cmd, func() error {
+		if cmd.Flags().Changed("deadline") && (!drain || deadline <= 0) {
+			return exit.Usagef("--deadline needs --drain, and a duration such as 30m")
+		}
+		return nil
+	})
 	write.addYesTo(cmd)
 	return write.command(sh, cmd, func(ctx context.Context, link *connect.Link, args []string) error {
+		if drain {
+			return sh.retireHost(ctx, link, &write, args[0], deadline)
+		}
 		cost := sh.costOfRemoval(ctx, link, args[0], force)
 		if !write.yes {
 			if _, err := call(ctx, sh, v1.NewNodeServiceClient(link).GetNode, &v1.GetNodeRequest{Id: args[0]}); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"roster/integration/virtual/internal/story"
 	"roster/internal/node"
+	"roster/proto/pause"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -116,6 +117,10 @@ func (w *world) retry(h *host) {
 // remove removes or replaces a node. After the step, a new host has its id.
 func (w *world) remove(s story.Step, h *host) {
 	defer w.log.inEffect(s.Verb)()
+	if s.How() == "while-up" {
+		w.removeWhileUp(s, h)
+		return
+	}
 	replace := s.How() == "replace"
 	force := replace || s.How() == "force"
 	if !force && !w.empty(h) {
@@ -140,6 +145,31 @@ func (w *world) remove(s story.Step, h *host) {
 			w.locked(func() { h.old = oldMachine{} })
 		}
 	})
+}
+
+// removeWhileUp drains a node, and asks for its removal until the members agree. So only their own rule protects
+// its mail and its users. The host is then switched off.
+func (w *world) removeWhileUp(s story.Step, h *host) {
+	if !w.drainNode(h, 0) {
+		return
+	}
+	w.locked(func() { h.ordered.removal = true })
+	for began := time.Now(); time.Since(began) < 2*drainsWithin && pause.For(w.ctx, statusEvery); {
+		if !give(w, patience, w.nodes().RemoveNode, &v1.RemoveNodeRequest{RequestId: w.api.RequestID(), Id: h.ID, Drained: true}) {
+			continue
+		}
+		w.locked(func() {
+			h.giveAway("host-called-empty")
+			h.mustOwnNoUsers()
+			h.giveUp()
+		})
+		w.powerOff(h, func() {
+			time.Sleep(s.For())
+			w.locked(func() { h.wipe(false); h.old.replaced = time.Now() })
+		})
+		return
+	}
+	w.undrain(h)
 }
 
 func (w *world) removeNode(h *host, force bool) bool {

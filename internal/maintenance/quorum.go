@@ -76,11 +76,30 @@ func (q Quorum) Without(stopping []string) *v1.Reason {
 
 // WithoutVoter returns why the other voters would lack their majority if one were removed, or nil.
 func (q Quorum) WithoutVoter(id string) *v1.Reason {
-	v := q.Count([]string{id})
-	if v.voters--; v.Enough() {
+	v := q.afterRemoval([]string{id})
+	if v.Enough() {
 		return nil
 	}
 	return v.Reason(reasons.StopBreaksQuorum)
+}
+
+// CheckRemoval returns why the other voters cannot do without some members, or nil. It warns if they would survive
+// no further loss.
+func (q Quorum) CheckRemoval(ids []string) (against, warning *v1.Reason) {
+	switch v := q.afterRemoval(ids); {
+	case !v.Enough():
+		return v.Reason(reasons.QuorumNeedsMember, "only", reasons.Flag(v.voters == 0)), nil
+	case v.voters == v.needed():
+		return nil, v.Reason(reasons.FewMembersLeft)
+	}
+	return nil, nil
+}
+
+// afterRemoval counts the voters that are left if some members are removed. That lowers the majority too.
+func (q Quorum) afterRemoval(ids []string) Votes {
+	v := q.Count(ids)
+	v.voters -= len(slice.Filter(q.Voters, func(id string) bool { return slices.Contains(ids, id) }))
+	return v
 }
 
 // GrantedMembers returns the members on the hosts that an active maintenance has granted.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"roster/fsm"
+	"roster/fsm/planner"
 	"roster/internal/health"
 	"roster/internal/maintenance"
 	"roster/internal/node"
@@ -110,6 +111,14 @@ func (v *maintenanceView) nextMove(e *v1.MaintenanceNode, n *v1.Node) *storev1.M
 		return nil
 	}
 	return next
+}
+
+// PossibleQueueMoves returns the moves that a maintenance could begin for the queues of a node, the best first.
+func PossibleQueueMoves(state *fsm.State, n *v1.Node, now time.Time) []*v1.PossibleQueueMove {
+	v := &maintenanceView{state: state, m: state.Maintenance(), cluster: planner.Cluster(state, state.Effective(), now), now: now}
+	return slice.Map(v.possibleMoves(n), func(m *storev1.MoveQueue) *v1.PossibleQueueMove {
+		return &v1.PossibleQueueMove{Node: m.GetId(), Daemon: m.GetDaemon(), To: m.GetTo()}
+	})
 }
 
 // possibleMoves lists each queue of a node that may move now, with each of its targets.

@@ -16,9 +16,12 @@ import (
 	"roster/internal/node"
 	"roster/internal/slice"
 	"roster/proto/reasons"
+	storev1 "roster/proto/roster/store/v1"
 	v1 "roster/proto/roster/v1"
+	"roster/server/leader"
 	"roster/server/leader/stop"
 	"roster/server/rpc/rpcerror"
+	"roster/server/trust/auth"
 )
 
 // voterStatus is what CheckStop needs to know about the members. It is a Cluster, or a
@@ -36,19 +39,26 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if len(r.GetNodes())+len(r.GetMembers()) == 0 {
 		return nil, rpcerror.Invalid("nothing to stop is named: name nodes, or members")
 	}
+	if r.GetRemove() && (r.GetAllowStop() || r.GetKeepQueue()) {
+		return nil, rpcerror.Invalid("a removed host does not return, so remove excludes allow_stop and keep_queue")
+	}
 	state, err := n.read(ctx, r.GetStale())
 	if err != nil {
 		return nil, err
+	}
+	if refused := state.RefuseNewerSchema(fsm.Command(&storev1.RemoveNode{Drained: r.GetRemove()})); refused != nil {
+		return nil, rpcerror.FromRefusal(refused.GetRefusal())
 	}
 	named, err := membersNamed(state, r.GetMembers())
 	if err != nil {
 		return nil, err
 	}
-	ask := func() (stop.Answer, error) {
-		return n.mayStop(ctx, state, stop.Question{Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain(), AllowStop: r.GetAllowStop(), KeepQueue: r.GetKeepQueue()})
+	q := stop.Question{
+		Nodes: r.GetNodes(), Members: named, Drain: r.GetDrain() || r.GetRemove(), AllowStop: r.GetAllowStop(), KeepQueue: r.GetKeepQueue(), Remove: r.GetRemove(),
 	}
+	ask := func() (stop.Answer, error) { return n.mayStop(ctx, state, q) }
 	var answer stop.Answer
-	if r.GetDrain() { // it makes a plan, and every viewer may ask
+	if q.Drain { // it makes a plan, and every viewer may ask
 		answer, err = runQueued(ctx, n.Queries, ask)
 	} else {
 		answer, err = ask()
@@ -59,11 +69,19 @@ func (n *Nodes) CheckStop(ctx context.Context, r *v1.CheckStopRequest) (*v1.Chec
 	if r.GetStale() && !n.mayHavePresentState() {
 		answer.Against = append(answer.Against, reasons.New(reasons.StopWithoutLeader))
 	}
+	if q.Remove && len(answer.Members) > 0 && !slices.Contains(auth.AllowedCalls(ctx), "ClusterService/RemoveMember") {
+		answer.Against = append(answer.Against, reasons.New(reasons.MemberNeedsAdmin, "members", reasons.List(memberNames(state, answer.Members))))
+	}
 	response := &v1.CheckStopResponse{
 		Ok: len(answer.Against) == 0, Reasons: answer.Against, Ready: answer.Ready, Index: state.Index(), Members: memberNames(state, answer.Members), Warnings: answer.Warnings,
 	}
 	if response.GetOk() {
 		response.Reasons = answer.Notes
+	}
+	if q.Remove {
+		for _, id := range q.Nodes {
+			response.QueueMoves = append(response.QueueMoves, leader.PossibleQueueMoves(state, state.Node(id), n.Leader.timeOf(state))...)
+		}
 	}
 	return response, nil
 }

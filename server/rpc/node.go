@@ -127,6 +127,9 @@ func (n *Nodes) UncordonNode(ctx context.Context, r *v1.UncordonNodeRequest) (*v
 
 // RemoveNode implements NodeService.
 func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.RemoveNodeResponse, error) {
+	if r.GetForce() && r.GetDrained() {
+		return nil, rpcerror.Invalid("force and drained exclude each other; fix: set only one")
+	}
 	if !r.GetForce() {
 		state, err := n.read(ctx, false)
 		if err != nil {
@@ -136,7 +139,7 @@ func (n *Nodes) RemoveNode(ctx context.Context, r *v1.RemoveNodeRequest) (*v1.Re
 			return nil, rpcerror.New(codes.FailedPrecondition, reasons.MailStranded, "%s; if the mail is lost, add --force", reasons.Text(mail))
 		}
 	}
-	result, err := n.Leader.write(ctx, r.GetRequestId(), &storev1.RemoveNode{Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce()})
+	result, err := n.Leader.write(ctx, r.GetRequestId(), &storev1.RemoveNode{Id: r.GetId(), ExpectedGeneration: r.ExpectedGeneration, Force: r.GetForce(), Drained: r.GetDrained()})
 	return &v1.RemoveNodeResponse{Index: result.GetIndex()}, err
 }
 

@@ -17,8 +17,7 @@ func (s Site) quorum(stopping, nodes []string, drain bool) (ok bool, why *v1.Rea
 	if !slices.ContainsFunc(stopping, func(id string) bool { return slices.Contains(s.Voters, id) }) {
 		return true, nil
 	}
-	node := func(id string) *v1.Node { return slice.Find(s.Cluster.Nodes, (*v1.Node).GetId, id) }
-	q := maintenance.Quorum{Members: s.Cluster.Members, Voters: s.Voters, Unavailable: s.Unavailable(), Granted: maintenance.MayStop(s.Maintenance, node)}
+	q := s.presentQuorum()
 	votes := q.Count(stopping)
 	spare := !votes.Enough() && maintenance.Quorum{Voters: s.Voters}.Count(stopping).Enough()
 	if drain && votes.Enough() {
@@ -30,6 +29,12 @@ func (s Site) quorum(stopping, nodes []string, drain bool) (ok bool, why *v1.Rea
 		code = reasons.StopBreaksQuorum
 	}
 	return votes.Enough(), votes.Reason(code, "spare", reasons.Flag(spare))
+}
+
+// presentQuorum returns the voters, with those that do not answer or that a maintenance may stop.
+func (s Site) presentQuorum() maintenance.Quorum {
+	node := func(id string) *v1.Node { return slice.Find(s.Cluster.Nodes, (*v1.Node).GetId, id) }
+	return maintenance.Quorum{Members: s.Cluster.Members, Voters: s.Voters, Unavailable: s.Unavailable(), Granted: maintenance.MayStop(s.Maintenance, node)}
 }
 
 // NeededForQuorum returns why the members need the host of a node, or nil. They do not need one whose

@@ -55,6 +55,8 @@ type Question struct {
 	// InPlace means that the nodes go on serving, and stop only if the work on them goes wrong. They keep
 	// their mail and their users.
 	InPlace bool
+	// Remove means that the hosts are drained, and then leave the cluster with their members. It needs Drain.
+	Remove bool
 }
 
 // Answer says yes if Against is empty.
@@ -104,7 +106,11 @@ func (s Site) Check(q Question) (Answer, error) {
 	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
 	if !q.HostsStay {
 		a.Members = slices.Compact(slices.Sorted(slices.Values(append(s.membersOn(asked), q.Members...))))
-		a.add(s.quorum(a.Members, ids, q.Drain))
+		if q.Remove {
+			s.checkRemovalOfMembers(&a, ids)
+		} else {
+			a.add(s.quorum(a.Members, ids, q.Drain))
+		}
 	}
 	slices.SortFunc(asked, func(x, y *v1.Node) int { return placement.Compare(x.GetId(), y.GetId()) })
 	for _, n := range asked {
@@ -126,6 +132,11 @@ func (s Site) withoutChanging(ids []string) []*v1.Node {
 
 // checkNode adds what concerns one node alone.
 func (s Site) checkNode(a *Answer, n *v1.Node, q Question) {
+	if q.Remove {
+		s.checkRemoval(a, n)
+		s.checkUsers(a, n, q)
+		return
+	}
 	// Sessions that do not drain yet are only cut.
 	if used := node.InUse(n); !used.None() {
 		awaited := node.Ending(n)
