@@ -2,6 +2,7 @@ package guides
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -106,8 +107,13 @@ type job struct {
 
 func (s *site) followMaintenance() {
 	s.sh("store", "cat >maintain.sh", s.recipe(maintenancePage, "uuidgen"))
-	s.sh("store", "cat >maintain.yml", s.recipe(maintenancePage, "- hosts: localhost"))
-	s.sh("store", "cat >next-node.yml", s.recipe(maintenancePage, "Wait for a grant"))
+	for _, name := range []string{"maintain.yml", "next-node.yml"} {
+		text, err := os.ReadFile(docs + "/../scripts/examples/ansible/" + name)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		s.sh("store", "cat >"+name, hurried.Replace(string(text)))
+	}
 	s.sh("store", "cat >upgrade.yml", "[{hosts: all, tasks: [{apt: {upgrade: safe, update_cache: true}}, {reboot: {}}]}]")
 	const script, playbook = "bash maintain.sh", "ansible-playbook maintain.yml"
 	for i, j := range []job{
