@@ -25,6 +25,9 @@ const (
 // maxPushShards is the maximum number of processes of one daemon that send push.
 const maxPushShards = 8
 
+// maxStoreTimeouts is the maximum number of settings of a database that are too long.
+const maxStoreTimeouts = 8
+
 // Limits for the names of a certificate or a sender, and the addresses or faults of a sender.
 const (
 	maxDNSNames    = 100
@@ -57,6 +60,9 @@ func CleanDaemons(all []*v1.DaemonReport) []*v1.DaemonReport {
 		r.Users = cleanUsers(r.GetUsers())
 		if use := r.GetStoreUse(); use != nil {
 			short(&use.Store, &use.Series, &use.Ticket)
+		}
+		if t := r.GetStoreTimeouts(); t != nil {
+			t.TooLong, t.Unknown = cleanTexts(t.GetTooLong(), maxStoreTimeouts, maxIdentity), clip(t.GetUnknown())
 		}
 		if m := r.GetMove(); m != nil {
 			m.LastError, m.Stays = clip(m.GetLastError()), cleanStays(m.GetStays())

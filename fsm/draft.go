@@ -27,6 +27,8 @@ type draft struct {
 	certificates stagedTable[v1.ExpiringCertificate]
 	renderers    stagedTable[v1.Renderer]
 	verifiers    stagedTable[v1.Verifier]
+	acceptances  stagedTable[v1.Acceptance]
+	backups      stagedTable[storev1.Backup]
 
 	// recorded has the request results of this entry. trimmed has the results
 	// that were deleted to make room for them.
@@ -68,6 +70,8 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 		certificates: tableCertificates.stage(txn),
 		renderers:    tableRenderers.stage(txn),
 		verifiers:    tableVerifiers.stage(txn),
+		acceptances:  tableAcceptances.stage(txn),
+		backups:      tableBackups.stage(txn),
 		touched:      map[string]uint32{},
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
@@ -82,6 +86,6 @@ func (d *draft) flush(txn *memdb.Txn) error {
 	return errors.Join(
 		d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
 		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
-		d.renderers.flush(txn), d.verifiers.flush(txn),
+		d.renderers.flush(txn), d.verifiers.flush(txn), d.acceptances.flush(txn), d.backups.flush(txn),
 	)
 }

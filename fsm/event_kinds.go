@@ -86,6 +86,8 @@ const (
 	EventTokenRevoked        = "token.revoked"
 	EventRendererForgotten   = "renderer.forgotten"
 	eventVerifierForgotten   = "verifier.forgotten"
+	eventItemsAccepted       = "doctor.accepted"
+	eventItemsWithdrawn      = "doctor.withdrawn"
 	EventTokenUsed           = "token.used"
 	EventTokenRefused        = "token.refused"
 	EventCertificateExpiring = "certificate.expiring"
@@ -165,7 +167,7 @@ var operatorEvents = map[string]bool{
 	EventPlanApproved: true, EventPlanRejected: true, EventCertificateRevoked: true, EventSnapshotSaved: true, EventUserCreated: true,
 	EventAuthorityCreated: true, EventAuthorityAdded: true, EventAuthorityIssues: true, EventAuthorityReplaced: true,
 	EventAuthorityChanged: true, EventAuthorityExported: true, EventTokenCreated: true, EventTokenRevoked: true, EventTokenUsed: true,
-	EventRendererForgotten: true, eventVerifierForgotten: true,
+	EventRendererForgotten: true, eventVerifierForgotten: true, eventItemsAccepted: true, eventItemsWithdrawn: true,
 	EventRolloutPaused: true, EventRolloutResumed: true, EventRolloutAborted: true, EventBelowFloorAllowed: true, EventFenceConfirmed: true,
 	EventTokenRepeated: true, EventMaintenanceStarted: true, EventMaintenanceResumed: true, EventMaintenanceAborted: true, EventQueueMove: true, EventQueueMoveCancelled: true,
 }

@@ -182,6 +182,8 @@ func (s commandGenerator) failover(id string) proto.Message {
 		return rapid.SampledFrom([]proto.Message{
 			&storev1.ReportRenderer{Name: id}, &storev1.ForgetRenderer{Name: id}, zone, table, &storev1.ConfirmFenced{Id: id},
 			failedRound(freeze, id, within.GetSeconds()), &storev1.ForgetVerifier{Name: freeze}, lostHost(id, true, false),
+			&storev1.AcceptItems{Acceptances: []*v1.Acceptance{{Item: id, Reason: freeze}}}, &storev1.WithdrawItems{Items: []string{id}},
+			&storev1.NoteBackup{Kind: v1.BackupKind_BACKUP_KIND_SNAPSHOT, Address: "192.0.2.9"},
 			&storev1.NoteBalancer{Name: id, Tested: v1.PortState_PORT_STATE_OPEN},
 			&storev1.SetUnproven{Node: id, NodeIndex: s.m.State().Node(id).GetIndex(), Unproven: []*v1.Unproven{{Service: "imap", AwaitsTest: true}}},
 			&storev1.NoteSessions{Kind: EventSessionsStopped, Service: freeze, Nodes: []string{id}},

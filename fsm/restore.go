@@ -40,6 +40,8 @@ type loader struct {
 	certificates []*v1.ExpiringCertificate
 	renderers    []*v1.Renderer
 	verifiers    []*v1.Verifier
+	acceptances  []*v1.Acceptance
+	backups      []*storev1.Backup
 	seen         map[requestKey]*storev1.RequestRecord
 	lastFloor    string
 	lastEvent    *v1.Event
@@ -189,6 +191,10 @@ func (l *loader) takeAccess(record *storev1.SnapshotRecord, kind protoreflect.Na
 		return appendSorted(&l.renderers, r.Renderer, tableRenderers.key, sharesInTable*l.limits.renderers)
 	case *storev1.SnapshotRecord_Verifier:
 		return appendSorted(&l.verifiers, r.Verifier, tableVerifiers.key, sharesInTable*l.limits.verifiers)
+	case *storev1.SnapshotRecord_Acceptance:
+		return appendSorted(&l.acceptances, r.Acceptance, tableAcceptances.key, maxAcceptances)
+	case *storev1.SnapshotRecord_Backup:
+		return appendSorted(&l.backups, r.Backup, tableBackups.key, len(v1.BackupKind_name))
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

@@ -181,6 +181,13 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
 	"roster.v1.Member.ports":            {schema: schema.Sixth},
 
+	"roster.store.v1.Command.accept_items":      {schema: schema.Sixth},
+	"roster.store.v1.Command.withdraw_items":    {schema: schema.Sixth},
+	"roster.store.v1.Command.note_backup":       {schema: schema.Sixth},
+	"roster.store.v1.SnapshotRecord.acceptance": {schema: schema.Sixth},
+	"roster.store.v1.SnapshotRecord.backup":     {schema: schema.Sixth},
+	"roster.v1.DaemonReport.store_timeouts":     {schema: schema.Sixth},
+
 	"roster.store.v1.ApplyTopology.allow_end": {schema: schema.Sixth},
 	"roster.v1.Sender.has_ptr":                {schema: schema.Sixth},
 	"roster.v1.Node.settings_changes":         {schema: schema.Sixth},

@@ -160,6 +160,12 @@ func (s *State) walkAccess(put func(*storev1.SnapshotRecord)) {
 	for _, v := range s.Verifiers() {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Verifier{Verifier: v}})
 	}
+	for _, a := range tableAcceptances.all(s.db.Txn(false)) {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Acceptance{Acceptance: a}})
+	}
+	for _, b := range tableBackups.all(s.db.Txn(false)) {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Backup{Backup: b}})
+	}
 }
 
 // Hash returns a hash of the whole state. Members at the same index and with

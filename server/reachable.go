@@ -87,6 +87,7 @@ func (m *Member) probeOnce(ctx context.Context, others map[string]string) (led b
 		answer, err := peer.Reach(ctx, &peerv1.ReachRequest{Member: m.identity.ID, Unreached: report}, grpc.WaitForReady(true))
 		if answer.GetMember() == id {
 			m.reach.Reported(id, rpc.Unreached(answer.GetUnreached()), time.Now())
+			m.peer.Setups.Note(id, answer.GetSetup())
 			m.peer.Secondaries.Note(id, answer.GetSecondaries(), m.machine.State(), time.Now())
 		}
 		return answer, err

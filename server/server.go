@@ -145,9 +145,10 @@ func (m *Member) createServices(certs certificates) (err error) {
 	m.survival = survival.New(m.machine, m.survivability, m.log)
 	m.recheck = identity.NewRecheck(certs.api)
 	m.peer = &rpc.Peer{Self: m.identity.ID, Raft: m.raft, Leader: m.leader, Peers: m.peers, Table: m.reach, Recheck: m.recheckConnections}
+	m.peer.Nightly = m.newNightly()
 	m.services = rpc.Member{
 		Self: m.identity.ID, Name: m.identity.Name, Leader: m.leader, Machine: m.machine, Raft: m.raft, Peers: m.peers, Hub: m.hub, Peer: m.peer, WithTimings: m.cfg.Timings.Over,
-		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends, Dev: m.cfg.Dev,
+		Queries: rpc.NewQueryQueue(), Survival: m.survival.Of, NoteSurvival: m.survival.Note, Signer: m.signer, Expiry: m.expiry, Backends: &m.backends, Dev: m.cfg.Dev,
 		OpenToHost: m.isOpenToHost(), ReadableKeys: m.readableKeys,
 	}
 	m.grpc = m.newAPIServer(certs.api, false)
@@ -193,6 +194,7 @@ func (m *Member) Run(ctx context.Context) error {
 	for _, run := range []func(context.Context) error{
 		m.serve, m.serveWeb, m.relay, m.updateOwnRecord, m.probeMembers, m.recheckRegularly, m.recordRefusals, m.replace, m.survival.Run,
 		m.renewCertificate, m.keepRootCertificate, m.watchExpiry, m.markHost, m.ports.Run, m.serveDNS, m.followScaled, m.noteLeaders,
+		m.peer.Nightly.Run,
 		func(ctx context.Context) error { return m.backends.Run(ctx, m.machine) },
 	} {
 		group.Go(func() error { return run(ctx) })

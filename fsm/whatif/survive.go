@@ -170,9 +170,14 @@ func (c *Cluster) Survivability() *v1.Survival {
 	if worst, _, _ := s.worst(examined, []v1.LossKind{v1.LossKind_LOSS_KIND_NODE, v1.LossKind_LOSS_KIND_NODES}); worst == nil && affordable < len(pairs) {
 		o.Unkept = append(o.Unkept, reasons.New(reasons.PromiseLeftToSurvive))
 	}
+	counts, harmed := s.avoidableKinds(), map[v1.LossKind]bool{}
 	for _, g := range groups {
 		if !g.fatal() {
 			continue
+		}
+		if counts[g.kind] && !harmed[g.kind] && s.needsOperator(g) {
+			harmed[g.kind] = true
+			o.Harmful = append(o.Harmful, s.harmReason(g))
 		}
 		switch g.kind {
 		case v1.LossKind_LOSS_KIND_NODE:

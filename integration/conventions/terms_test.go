@@ -30,8 +30,11 @@ func words(name string) []string {
 	return strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return strings.ContainsRune(" _-./", r) })
 }
 
+// ofDoctor are the names with the one meaning that "accept" has today: to accept an item of the checklist.
+var ofDoctor = []string{"accept", "accept_items", "AcceptItems", "AcceptItemsRequest", "AcceptItemsResponse"}
+
 func usesRetired(name string) bool {
-	return slices.ContainsFunc(words(name), func(word string) bool { return slices.Contains(retired, word) })
+	return !slices.Contains(ofDoctor, name) && slices.ContainsFunc(words(name), func(word string) bool { return slices.Contains(retired, word) })
 }
 
 // The topology, the list of nodes and the agent's config are messages too, so

@@ -112,6 +112,10 @@ func (s *story) reports() {
 	s.call("ClusterService/GetStatus", nil, "status.verifiers.0")
 	s.call("VerifyService/ForgetVerifier", object{"name": "office"}, "index")
 	s.call("BackendService/ForgetRenderer", object{"name": "lb-1"}, "index")
+	s.call("DoctorService/AcceptItems", object{"items": []string{"on-call"}, "reason": "tested"}, "index")
+	s.call("DoctorService/GetChecklist", nil, "items.0.name", "open_items")
+	s.call("DoctorService/WithdrawItems", object{"items": []string{"on-call"}}, "index")
+	s.await("DoctorService/ConfirmBackup", object{"kind": "snapshot"}, "counts", false)
 }
 
 func (s *story) members() {

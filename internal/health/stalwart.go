@@ -15,6 +15,11 @@ const stalwart = "stalwart"
 // which can open every mailbox from the network.
 const RecoveryAdmin = "STALWART_RECOVERY_ADMIN"
 
+// IsStalwart reports whether the daemon of a service is a Stalwart, whichever driver runs it.
+func IsStalwart(n *v1.Node, c *v1.ServiceClaim) bool {
+	return c.GetDriver() == stalwart || node.Daemon(n, c.GetDaemon()).GetSoftware() == stalwart
+}
+
 // HasStalwart reports whether a daemon of a node is a Stalwart, whichever driver runs it.
 func HasStalwart(n *v1.Node) bool {
 	return slices.ContainsFunc(n.GetClaims().GetServices(), func(c *v1.ServiceClaim) bool { return c.GetDriver() == stalwart }) ||

@@ -29,6 +29,7 @@ var catalogs = []map[string]string{
 	rendererTexts,
 	balancerTexts,
 	verifierTexts,
+	doctorTexts,
 	figureTexts,
 	daemonTexts,
 	identityTexts,

@@ -83,6 +83,8 @@ var kindTexts = map[string]string{
 	"member.changed":              `the record of member {{.name}} at {{.address}} changed`,
 	"member.removed":              `member {{.name}} was removed`,
 	"member.diverged":             "member {{.name}} has a different state from most members; fix: stop it, move its data folder away, and run `roster join` there",
+	"doctor.accepted":             `in the checklist for production, {{subject .items "is" "are"}} accepted`,
+	"doctor.withdrawn":            `in the checklist for production, {{subject .items "is" "are"}} no longer accepted`,
 	"snapshot.saved":              `a snapshot of the cluster's state was saved{{with .address}} by a client at {{.}}{{end}}`,
 	"user.created":                `{{.subject}} got a certificate`,
 	"access.refused":              `a request of {{.subject}}{{with .address}} from {{.}}{{end}} was refused`,

@@ -23,7 +23,7 @@ var markedTemplates = sync.OnceValue(func() templateSet { return newTemplateSet(
 var quotesOthers = []string{
 	Frozen, RolloutPaused, NodeDraining, NodeDrainDone, FixUncordonNode, WorkFailed, FenceFailed,
 	MailStalls, QueueDestination, QueueRelayRefused, BalancerCannotUse, VerifyFails, VerifyNotTried, VerifyAwaited, EvidenceHolds,
-	NodeFailsTest, BalancerHasNoNode,
+	NodeFailsTest, BalancerHasNoNode, TimeoutsUnknown,
 }
 
 // CutFix returns a copy of a reason whose text has no advice, and that advice. If it has

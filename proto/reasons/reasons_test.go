@@ -57,7 +57,12 @@ var samples = map[string]string{
 	"WORSE_NODES_LEFT_OUT ready": "3", "WORSE_NODES_LEFT_OUT count": "2", "WORSE_NODES_LEFT_OUT floor": "3",
 
 	"only_zones": "true",
-	"maybe":      "true", "asked": "true", "STAND_IN_FOR_FLOOR sick": "true", "DAEMON_FAILS sick": "true", "SERVICE_ON_NODE sick": "true", "EVENT sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "1.0", "SERIES_CONFLICT other": "0.16", "SERIES_CONFLICT nodes": "mail-1,mail-2",
+
+	"item": "backup", "items": "on-call,mail-backup", "NEEDS_PERSON item": "on-call", "ITEM_UNSAFE item": "safety", "ITEM_STEP step": "backup",
+	"outdated": "true", "settings": "tcp_keepalives_idle", "TOO_FEW_MEMBERS count": "1", "MEMBERS_TOGETHER members": "m1,m2",
+	"PROFILE_NOT_WAN members": "m1,m2", "NIGHTLY members": "m1", "PLACE_LOSS_HARMS label": "zone", "BACKUP address": "10.0.0.9",
+
+	"maybe": "true", "asked": "true", "STAND_IN_FOR_FLOOR sick": "true", "DAEMON_FAILS sick": "true", "SERVICE_ON_NODE sick": "true", "EVENT sick": "true", "software": "postfix", "daemon": "postfix", "domain": "example.net", "deferred": "5", "held": "2", "series": "1.0", "SERIES_CONFLICT other": "0.16", "SERIES_CONFLICT nodes": "mail-1,mail-2",
 	"NEEDS_RESTART version": "3.7.11", "NODE_DRAINING why": "queue", "QUEUE_CANNOT_MOVE why": "serves", "QUEUE_CANNOT_MOVE service": "smtp-inbound", "QUEUE_TARGET_UNFIT why": "sends",
 	"QUEUE_MOVING to": "mail-1", "QUEUE_RELAY_REFUSED to": "mail-1", "QUEUE_MOVE_RUNS to": "mail-1", "EVENT_QUEUE_MOVE to": "mail-1", "EVENT_QUEUE_MOVED to": "mail-1",
 	"EVENT_QUEUE_MOVE_FAILED to": "mail-1", "EVENT_QUEUE_MOVE_CANCELLED to": "mail-1",

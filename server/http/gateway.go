@@ -50,6 +50,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterVerifyServiceHandlerClient(ctx, mux, v1.NewVerifyServiceClient(api)),
 		gateway.RegisterUserGroupServiceHandlerClient(ctx, mux, v1.NewUserGroupServiceClient(api)),
 		gateway.RegisterClusterServiceHandlerClient(ctx, mux, v1.NewClusterServiceClient(api)),
+		gateway.RegisterDoctorServiceHandlerClient(ctx, mux, v1.NewDoctorServiceClient(api)),
 		gateway.RegisterEventServiceHandlerClient(ctx, mux, v1.NewEventServiceClient(api)),
 		gateway.RegisterPlanServiceHandlerClient(ctx, mux, v1.NewPlanServiceClient(api)),
 		gateway.RegisterFreezeServiceHandlerClient(ctx, mux, v1.NewFreezeServiceClient(api)),

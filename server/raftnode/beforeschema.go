@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"roster/fsm"
-	"roster/proto/atomicfile"
+	"roster/server/nightly"
 )
 
 // SnapshotOfSchema returns the path of the snapshot that a member keeps when its cluster leaves a schema.
@@ -25,19 +25,7 @@ func (r *replica) keepOldSchema(before *fsm.Snapshot) {
 	if _, err := os.Stat(path); err == nil { // the member replays its log after a restart
 		return
 	}
-	if err := saveSnapshot(path, before); err != nil {
+	if err := nightly.Write(path, before); err != nil {
 		r.log.Warn("the state from before the new schema was not saved", "file", path, "error", err)
 	}
-}
-
-func saveSnapshot(path string, state *fsm.Snapshot) error {
-	file, err := atomicfile.Begin(path, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = file.Cleanup() }() // it does nothing after the replacement
-	if _, err := state.WriteTo(file); err != nil {
-		return err
-	}
-	return file.CloseAtomicallyReplace()
 }

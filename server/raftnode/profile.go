@@ -56,6 +56,9 @@ func proportional(heartbeat time.Duration) timing {
 	return timing{heartbeat: heartbeat, election: heartbeat, lease: heartbeat, commit: heartbeat * 2 / 25}
 }
 
+// Profile returns the profile with which this member runs.
+func (n *Node) Profile() v1.TimingProfile { return n.cfg.Profile }
+
 // ParseProfile parses "lan", "wan" or "relaxed".
 func ParseProfile(name string) (v1.TimingProfile, error) {
 	for _, profile := range []v1.TimingProfile{

@@ -17,6 +17,7 @@ import (
 	"roster/server/raftnode"
 	"roster/server/rpc/rpcerror"
 	"roster/server/status"
+	"roster/server/status/doctor"
 	"roster/server/trust/auth"
 )
 
@@ -31,7 +32,19 @@ type Cluster struct {
 // GetStatus implements ClusterService. If there is no leader, or if this member lags,
 // it returns what this member knows, and marks the answer as stale. See also stale.go.
 func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.GetStatusResponse, error) {
-	stale := r.GetStale()
+	state, s, err := c.compute(ctx, r.GetStale(), c.Survival)
+	if err != nil {
+		return nil, err
+	}
+	if !c.Dev {
+		s.OpenItems = new(doctor.CountOpen(c.checklistOf(state, s)))
+	}
+	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: s}, nil
+}
+
+// compute returns the status, and the state that it is about.
+func (c *Cluster) compute(ctx context.Context, askNobody bool, survival func(*fsm.State) *v1.Survival) (*fsm.State, *v1.Status, error) {
+	stale := askNobody
 	askLeader := true
 	if !stale {
 		err := toStatus(c.Leader.Fresh(ctx))
@@ -43,7 +56,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		case grpcstatus.Code(err) == codes.Unavailable:
 			stale = true
 		case err != nil:
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	var contacts map[string]status.Contact
@@ -54,7 +67,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 		leader, _ = c.Raft.Leader()
 	}
 	switch {
-	case r.GetStale(): // asks no other member
+	case askNobody:
 		contacts = c.ownContacts()
 	case askLeader:
 		contacts, conflicts, refusedNodes = c.contacts(ctx, leader)
@@ -64,7 +77,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	state := c.Machine.State()
 	faults, warnings := c.Peer.Secondaries.Problems(state, stale, time.Now())
 	s := c.status.Compute(status.Input{
-		State: state, Effective: c.effective(state), Survival: c.Survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
+		State: state, Effective: c.effective(state), Survival: survival(state), Now: c.Leader.timeOf(state), Leader: leader, AnsweredBy: c.Self,
 		Stale: stale, Term: c.Raft.Term(), Voters: c.voters(), Dev: c.Dev, OpenToHost: c.OpenToHost, ReadableKeys: c.readableKeys(),
 		Contacts: contacts, Conflicts: conflicts, Unrecorded: c.unrecorded(), Pace: PaceOf(c.Raft), UnreachedBy: c.unreachedBy, Runs: c.runs,
 		RefusedNodes:    append(refusedNodes, c.Hub.RefusedNodes()...),
@@ -77,7 +90,7 @@ func (c *Cluster) GetStatus(ctx context.Context, r *v1.GetStatusRequest) (*v1.Ge
 	if age, known := c.stateAge(); stale && known {
 		s.Age = durationpb.New(age)
 	}
-	return &v1.GetStatusResponse{AllowedCalls: auth.AllowedCalls(ctx), Status: s}, nil
+	return state, s, nil
 }
 
 func (c *Cluster) readableKeys() []string {
@@ -126,6 +139,9 @@ func (c *Cluster) ListMembers(ctx context.Context, r *v1.ListMembersRequest) (*v
 // SnapshotMember implements ClusterService.
 func (c *Cluster) SnapshotMember(ctx context.Context, _ *v1.SnapshotMemberRequest) (*v1.SnapshotMemberResponse, error) {
 	index, size, err := c.Raft.Snapshot(ctx)
+	if err == nil && c.Peer.Nightly != nil {
+		c.Peer.Nightly.SaveIfDue() // an operator who has repaired the disk need not wait
+	}
 	return &v1.SnapshotMemberResponse{Index: index, SizeBytes: uint64(size)}, toStatus(err)
 }
 

@@ -38,6 +38,8 @@ type Member struct {
 	ReadableKeys func() []string
 	// Survival returns what is known about the losses that a state would survive.
 	Survival func(*fsm.State) *v1.Survival
+	// NoteSurvival stores such an answer. It may be nil.
+	NoteSurvival func(*fsm.State, *v1.Survival)
 	// Queries is the queue for what-if queries. All servers of a member share it.
 	Queries *QueryQueue
 	// Signer issues certificates. It is nil if the cluster's authority is external.

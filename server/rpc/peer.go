@@ -12,6 +12,7 @@ import (
 	peerv1 "roster/proto/roster/peer/v1"
 	storev1 "roster/proto/roster/store/v1"
 	"roster/server/leader"
+	"roster/server/nightly"
 	"roster/server/raftnode"
 	"roster/server/reach"
 	"roster/server/rpc/rpcerror"
@@ -34,6 +35,9 @@ type Peer struct {
 	// DNS is nil if the member has no DNS port. Secondaries has the reports of all members.
 	DNS         *dns.Server
 	Secondaries dns.Secondaries
+	// Nightly saves this member's snapshots. It may be nil. Setups has the reports of the other members.
+	Nightly *nightly.Saver
+	Setups  Setups
 	// Recheck closes the connections of revoked certificates. It may be nil.
 	Recheck func()
 

@@ -33,7 +33,7 @@ func (p *Peer) Reach(ctx context.Context, r *peerv1.ReachRequest) (*peerv1.Reach
 		p.Table.Reported(r.GetMember(), Unreached(r.GetUnreached()), time.Now())
 	}
 	leader, _ := p.Raft.Leader()
-	return &peerv1.ReachResponse{Member: p.Self, Unreached: p.Report(), Leader: leader, Secondaries: p.DNS.Report()}, nil
+	return &peerv1.ReachResponse{Member: p.Self, Unreached: p.Report(), Leader: leader, Secondaries: p.DNS.Report(), Setup: p.ownSetup()}, nil
 }
 
 // Report returns which members this one cannot reach.

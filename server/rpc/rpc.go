@@ -112,6 +112,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterVerifyServiceServer(s, &verifyServer{Member: m})
 	v1.RegisterUserGroupServiceServer(s, &userGroupServer{Member: m})
 	v1.RegisterClusterServiceServer(s, cluster)
+	v1.RegisterDoctorServiceServer(s, &doctorServer{Member: m, cluster: cluster})
 	v1.RegisterEventServiceServer(s, &Events{Member: m})
 	v1.RegisterIncidentServiceServer(s, &incidentServer{Member: m})
 	v1.RegisterPlanServiceServer(s, &Plans{Member: m})

@@ -35,4 +35,5 @@ findings: []
 spares: []
 verifiers: []
 balancers: []
+open_items: null
 problems: []

@@ -122,4 +122,5 @@ findings: []
 spares: []
 verifiers: []
 balancers: []
+open_items: null
 problems: []

@@ -718,7 +718,10 @@ type Survival struct {
 	// Promises in `survives` that are not kept now, as sentences.
 	Unkept []*Reason `protobuf:"bytes,6,rep,name=unkept,proto3" json:"unkept,omitempty"`
 	// The leader's time of the state that was examined.
-	Time          *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	Time *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
+	// One fatal loss of a node, a zone and a region that needs an operator. A task
+	// that another node takes over does not count, nor does the only zone or region.
+	Harmful       []*Reason `protobuf:"bytes,8,rep,name=harmful,proto3" json:"harmful,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -798,6 +801,13 @@ func (x *Survival) GetUnkept() []*Reason {
 func (x *Survival) GetTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.Time
+	}
+	return nil
+}
+
+func (x *Survival) GetHarmful() []*Reason {
+	if x != nil {
+		return x.Harmful
 	}
 	return nil
 }
@@ -1402,6 +1412,9 @@ type Status struct {
 	Verifiers []*VerifierStatus `protobuf:"bytes,84,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
 	// The balancers whose renderers report, sorted by name.
 	Balancers []*Balancer `protobuf:"bytes,85,rep,name=balancers,proto3" json:"balancers,omitempty"`
+	// The number of open items of `roster doctor`. They do not change the state.
+	// Not set in a past status, and in `roster dev`.
+	OpenItems *uint32 `protobuf:"varint,86,opt,name=open_items,json=openItems,proto3,oneof" json:"open_items,omitempty"`
 	// The facts behind state, findings and sentences. Like the sentences, it has
 	// only the first ten of many similar ones.
 	Problems      []*Problem `protobuf:"bytes,90,rep,name=problems,proto3" json:"problems,omitempty"`
@@ -1696,6 +1709,13 @@ func (x *Status) GetBalancers() []*Balancer {
 		return x.Balancers
 	}
 	return nil
+}
+
+func (x *Status) GetOpenItems() uint32 {
+	if x != nil && x.OpenItems != nil {
+		return *x.OpenItems
+	}
+	return 0
 }
 
 func (x *Status) GetProblems() []*Problem {
@@ -2724,7 +2744,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\x0eStatusTopology\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x14\n" +
-	"\x05model\x18\x03 \x01(\tR\x05model\"\xfd\x01\n" +
+	"\x05model\x18\x03 \x01(\tR\x05model\"\xaa\x02\n" +
 	"\bSurvival\x12\x19\n" +
 	"\bany_node\x18\x01 \x01(\bR\aanyNode\x12\x19\n" +
 	"\bany_zone\x18\x02 \x01(\bR\aanyZone\x12\x1d\n" +
@@ -2733,7 +2753,8 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x01(\rR\amembers\x12'\n" +
 	"\x05fatal\x18\x05 \x03(\v2\x11.roster.v1.ReasonR\x05fatal\x12)\n" +
 	"\x06unkept\x18\x06 \x03(\v2\x11.roster.v1.ReasonR\x06unkept\x12.\n" +
-	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xc1\x02\n" +
+	"\x04time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12+\n" +
+	"\aharmful\x18\b \x03(\v2\x11.roster.v1.ReasonR\aharmful\"\xc1\x02\n" +
 	"\rServiceStatus\x12\x14\n" +
 	"\x05ready\x18\x01 \x01(\rR\x05ready\x12\x14\n" +
 	"\x05floor\x18\x02 \x01(\rR\x05floor\x12\x14\n" +
@@ -2789,7 +2810,7 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"max_schema\x18\n" +
 	" \x01(\rR\tmaxSchema\x12%\n" +
-	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xff\r\n" +
+	"\x0eplanned_outage\x18< \x01(\bR\rplannedOutage\"\xb2\x0e\n" +
 	"\x06Status\x12,\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x16.roster.v1.StatusStateR\x05state\x125\n" +
 	"\btopology\x18\x02 \x01(\v2\x19.roster.v1.StatusTopologyR\btopology\x12\x18\n" +
@@ -2832,12 +2853,15 @@ const file_roster_v1_cluster_proto_rawDesc = "" +
 	"\bfindings\x18R \x03(\v2\x12.roster.v1.FindingR\bfindings\x12(\n" +
 	"\x06spares\x18S \x03(\v2\x10.roster.v1.SpareR\x06spares\x127\n" +
 	"\tverifiers\x18T \x03(\v2\x19.roster.v1.VerifierStatusR\tverifiers\x121\n" +
-	"\tbalancers\x18U \x03(\v2\x13.roster.v1.BalancerR\tbalancers\x12.\n" +
+	"\tbalancers\x18U \x03(\v2\x13.roster.v1.BalancerR\tbalancers\x12\"\n" +
+	"\n" +
+	"open_items\x18V \x01(\rH\x01R\topenItems\x88\x01\x01\x12.\n" +
 	"\bproblems\x18Z \x03(\v2\x12.roster.v1.ProblemR\bproblems\x1aU\n" +
 	"\rServicesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12.\n" +
 	"\x05value\x18\x02 \x01(\v2\x18.roster.v1.ServiceStatusR\x05value:\x028\x01B\r\n" +
-	"\v_dns_serial\"\xaa\x02\n" +
+	"\v_dns_serialB\r\n" +
+	"\v_open_items\"\xaa\x02\n" +
 	"\aFinding\x12+\n" +
 	"\aeffects\x18\x01 \x03(\v2\x11.roster.v1.ReasonR\aeffects\x12'\n" +
 	"\x05cause\x18\x02 \x01(\v2\x11.roster.v1.ReasonR\x05cause\x12+\n" +
@@ -3010,77 +3034,78 @@ var file_roster_v1_cluster_proto_depIdxs = []int32{
 	34, // 7: roster.v1.Survival.fatal:type_name -> roster.v1.Reason
 	34, // 8: roster.v1.Survival.unkept:type_name -> roster.v1.Reason
 	32, // 9: roster.v1.Survival.time:type_name -> google.protobuf.Timestamp
-	35, // 10: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
-	36, // 11: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
-	37, // 12: roster.v1.NodeStatus.health:type_name -> roster.v1.ServiceHealth
-	1,  // 13: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
-	33, // 14: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
-	6,  // 15: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
-	2,  // 16: roster.v1.Status.state:type_name -> roster.v1.StatusState
-	7,  // 17: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
-	31, // 18: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
-	10, // 19: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
-	11, // 20: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
-	12, // 21: roster.v1.Status.members:type_name -> roster.v1.StatusMember
-	34, // 22: roster.v1.Status.sentences:type_name -> roster.v1.Reason
-	38, // 23: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
-	0,  // 24: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
-	33, // 25: roster.v1.Status.age:type_name -> google.protobuf.Duration
-	32, // 26: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
-	39, // 27: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
-	40, // 28: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
-	41, // 29: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
-	42, // 30: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
-	8,  // 31: roster.v1.Status.survival:type_name -> roster.v1.Survival
-	43, // 32: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
-	44, // 33: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
-	45, // 34: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
-	14, // 35: roster.v1.Status.findings:type_name -> roster.v1.Finding
-	46, // 36: roster.v1.Status.spares:type_name -> roster.v1.Spare
-	47, // 37: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
-	48, // 38: roster.v1.Status.balancers:type_name -> roster.v1.Balancer
-	49, // 39: roster.v1.Status.problems:type_name -> roster.v1.Problem
-	34, // 40: roster.v1.Finding.effects:type_name -> roster.v1.Reason
-	34, // 41: roster.v1.Finding.cause:type_name -> roster.v1.Reason
-	34, // 42: roster.v1.Finding.actions:type_name -> roster.v1.Reason
-	34, // 43: roster.v1.Finding.fix:type_name -> roster.v1.Reason
-	50, // 44: roster.v1.Finding.severity:type_name -> roster.v1.Severity
-	51, // 45: roster.v1.Finding.subject:type_name -> roster.v1.Subject
-	13, // 46: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
-	32, // 47: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
-	32, // 48: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
-	13, // 49: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
-	32, // 50: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
-	32, // 51: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
-	32, // 52: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
-	32, // 53: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
-	52, // 54: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
-	4,  // 55: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
-	4,  // 56: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
-	3,  // 57: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
-	4,  // 58: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
-	9,  // 59: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
-	15, // 60: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
-	17, // 61: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
-	19, // 62: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
-	21, // 63: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
-	23, // 64: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
-	25, // 65: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
-	27, // 66: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
-	29, // 67: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
-	16, // 68: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
-	18, // 69: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
-	20, // 70: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
-	22, // 71: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
-	24, // 72: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
-	26, // 73: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
-	28, // 74: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
-	30, // 75: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
-	68, // [68:76] is the sub-list for method output_type
-	60, // [60:68] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	34, // 10: roster.v1.Survival.harmful:type_name -> roster.v1.Reason
+	35, // 11: roster.v1.NodeStatus.state:type_name -> roster.v1.NodeState
+	36, // 12: roster.v1.NodeStatus.mode:type_name -> roster.v1.AgentMode
+	37, // 13: roster.v1.NodeStatus.health:type_name -> roster.v1.ServiceHealth
+	1,  // 14: roster.v1.StatusMember.state:type_name -> roster.v1.MemberState
+	33, // 15: roster.v1.StatusMember.silent_duration:type_name -> google.protobuf.Duration
+	6,  // 16: roster.v1.StatusMember.unreached_by:type_name -> roster.v1.UnreachedBy
+	2,  // 17: roster.v1.Status.state:type_name -> roster.v1.StatusState
+	7,  // 18: roster.v1.Status.topology:type_name -> roster.v1.StatusTopology
+	31, // 19: roster.v1.Status.services:type_name -> roster.v1.Status.ServicesEntry
+	10, // 20: roster.v1.Status.nodes:type_name -> roster.v1.NodeStatus
+	11, // 21: roster.v1.Status.endpoints:type_name -> roster.v1.EndpointCounts
+	12, // 22: roster.v1.Status.members:type_name -> roster.v1.StatusMember
+	34, // 23: roster.v1.Status.sentences:type_name -> roster.v1.Reason
+	38, // 24: roster.v1.Status.shortages:type_name -> roster.v1.Shortage
+	0,  // 25: roster.v1.Status.profile:type_name -> roster.v1.TimingProfile
+	33, // 26: roster.v1.Status.age:type_name -> google.protobuf.Duration
+	32, // 27: roster.v1.Status.time:type_name -> google.protobuf.Timestamp
+	39, // 28: roster.v1.Status.safe_mode:type_name -> roster.v1.SafeMode
+	40, // 29: roster.v1.Status.freezes:type_name -> roster.v1.Freeze
+	41, // 30: roster.v1.Status.plans:type_name -> roster.v1.ProposedPlan
+	42, // 31: roster.v1.Status.rollout:type_name -> roster.v1.Rollout
+	8,  // 32: roster.v1.Status.survival:type_name -> roster.v1.Survival
+	43, // 33: roster.v1.Status.scaled_pools:type_name -> roster.v1.PoolSize
+	44, // 34: roster.v1.Status.expiring_certificates:type_name -> roster.v1.ExpiringCertificate
+	45, // 35: roster.v1.Status.maintenance:type_name -> roster.v1.Maintenance
+	14, // 36: roster.v1.Status.findings:type_name -> roster.v1.Finding
+	46, // 37: roster.v1.Status.spares:type_name -> roster.v1.Spare
+	47, // 38: roster.v1.Status.verifiers:type_name -> roster.v1.VerifierStatus
+	48, // 39: roster.v1.Status.balancers:type_name -> roster.v1.Balancer
+	49, // 40: roster.v1.Status.problems:type_name -> roster.v1.Problem
+	34, // 41: roster.v1.Finding.effects:type_name -> roster.v1.Reason
+	34, // 42: roster.v1.Finding.cause:type_name -> roster.v1.Reason
+	34, // 43: roster.v1.Finding.actions:type_name -> roster.v1.Reason
+	34, // 44: roster.v1.Finding.fix:type_name -> roster.v1.Reason
+	50, // 45: roster.v1.Finding.severity:type_name -> roster.v1.Severity
+	51, // 46: roster.v1.Finding.subject:type_name -> roster.v1.Subject
+	13, // 47: roster.v1.GetStatusResponse.status:type_name -> roster.v1.Status
+	32, // 48: roster.v1.GetPastStatusRequest.time:type_name -> google.protobuf.Timestamp
+	32, // 49: roster.v1.GetPastStatusRequest.start_time:type_name -> google.protobuf.Timestamp
+	13, // 50: roster.v1.GetPastStatusResponse.status:type_name -> roster.v1.Status
+	32, // 51: roster.v1.GetPastStatusResponse.oldest_time:type_name -> google.protobuf.Timestamp
+	32, // 52: roster.v1.GetPastStatusResponse.previous_change_time:type_name -> google.protobuf.Timestamp
+	32, // 53: roster.v1.GetPastStatusResponse.next_change_time:type_name -> google.protobuf.Timestamp
+	32, // 54: roster.v1.GetPastStatusResponse.change_times:type_name -> google.protobuf.Timestamp
+	52, // 55: roster.v1.GetPastStatusResponse.changes:type_name -> roster.v1.Event
+	4,  // 56: roster.v1.ListMembersResponse.members:type_name -> roster.v1.Member
+	4,  // 57: roster.v1.JoinMemberRequest.member:type_name -> roster.v1.Member
+	3,  // 58: roster.v1.JoinMemberResponse.cluster:type_name -> roster.v1.Cluster
+	4,  // 59: roster.v1.JoinMemberResponse.members:type_name -> roster.v1.Member
+	9,  // 60: roster.v1.Status.ServicesEntry.value:type_name -> roster.v1.ServiceStatus
+	15, // 61: roster.v1.ClusterService.GetStatus:input_type -> roster.v1.GetStatusRequest
+	17, // 62: roster.v1.ClusterService.GetPastStatus:input_type -> roster.v1.GetPastStatusRequest
+	19, // 63: roster.v1.ClusterService.ListMembers:input_type -> roster.v1.ListMembersRequest
+	21, // 64: roster.v1.ClusterService.JoinMember:input_type -> roster.v1.JoinMemberRequest
+	23, // 65: roster.v1.ClusterService.RemoveMember:input_type -> roster.v1.RemoveMemberRequest
+	25, // 66: roster.v1.ClusterService.TransferLeadership:input_type -> roster.v1.TransferLeadershipRequest
+	27, // 67: roster.v1.ClusterService.SnapshotMember:input_type -> roster.v1.SnapshotMemberRequest
+	29, // 68: roster.v1.ClusterService.SaveSnapshot:input_type -> roster.v1.SaveSnapshotRequest
+	16, // 69: roster.v1.ClusterService.GetStatus:output_type -> roster.v1.GetStatusResponse
+	18, // 70: roster.v1.ClusterService.GetPastStatus:output_type -> roster.v1.GetPastStatusResponse
+	20, // 71: roster.v1.ClusterService.ListMembers:output_type -> roster.v1.ListMembersResponse
+	22, // 72: roster.v1.ClusterService.JoinMember:output_type -> roster.v1.JoinMemberResponse
+	24, // 73: roster.v1.ClusterService.RemoveMember:output_type -> roster.v1.RemoveMemberResponse
+	26, // 74: roster.v1.ClusterService.TransferLeadership:output_type -> roster.v1.TransferLeadershipResponse
+	28, // 75: roster.v1.ClusterService.SnapshotMember:output_type -> roster.v1.SnapshotMemberResponse
+	30, // 76: roster.v1.ClusterService.SaveSnapshot:output_type -> roster.v1.SaveSnapshotResponse
+	69, // [69:77] is the sub-list for method output_type
+	61, // [61:69] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_cluster_proto_init() }

@@ -70,7 +70,10 @@ type DaemonReport struct {
 	// message now. So a maintenance cannot keep that queue.
 	DeliveriesUnknown bool `protobuf:"varint,19,opt,name=deliveries_unknown,json=deliveriesUnknown,proto3" json:"deliveries_unknown,omitempty"`
 	// Null unless the agent knows where this mail server keeps such settings.
-	Trust         *AddressTrust `protobuf:"bytes,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	Trust *AddressTrust `protobuf:"bytes,40,opt,name=trust,proto3" json:"trust,omitempty"`
+	// Null unless the daemon is a Stalwart with a shared store, whose config the
+	// agent knows.
+	StoreTimeouts *StoreTimeouts `protobuf:"bytes,45,opt,name=store_timeouts,json=storeTimeouts,proto3" json:"store_timeouts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +248,77 @@ func (x *DaemonReport) GetTrust() *AddressTrust {
 	return nil
 }
 
+func (x *DaemonReport) GetStoreTimeouts() *StoreTimeouts {
+	if x != nil {
+		return x.StoreTimeouts
+	}
+	return nil
+}
+
+// StoreTimeouts says whether a database soon frees the locks of a dead node.
+type StoreTimeouts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False for other databases than PostgreSQL. Roster does not test those.
+	Postgresql bool `protobuf:"varint,1,opt,name=postgresql,proto3" json:"postgresql,omitempty"`
+	// The settings that are off or too long. At most 8.
+	TooLong []string `protobuf:"bytes,2,rep,name=too_long,json=tooLong,proto3" json:"too_long,omitempty"`
+	// Why the agent cannot read the settings. Empty if it has read them.
+	Unknown       string `protobuf:"bytes,3,opt,name=unknown,proto3" json:"unknown,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreTimeouts) Reset() {
+	*x = StoreTimeouts{}
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreTimeouts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreTimeouts) ProtoMessage() {}
+
+func (x *StoreTimeouts) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreTimeouts.ProtoReflect.Descriptor instead.
+func (*StoreTimeouts) Descriptor() ([]byte, []int) {
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StoreTimeouts) GetPostgresql() bool {
+	if x != nil {
+		return x.Postgresql
+	}
+	return false
+}
+
+func (x *StoreTimeouts) GetTooLong() []string {
+	if x != nil {
+		return x.TooLong
+	}
+	return nil
+}
+
+func (x *StoreTimeouts) GetUnknown() string {
+	if x != nil {
+		return x.Unknown
+	}
+	return ""
+}
+
 // AddressTrust says which addresses a daemon trusts more than strangers. A
 // balancer with such an address passes that trust on to all its clients, unless
 // it sends a PROXY header.
@@ -266,7 +340,7 @@ type AddressTrust struct {
 
 func (x *AddressTrust) Reset() {
 	*x = AddressTrust{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -278,7 +352,7 @@ func (x *AddressTrust) String() string {
 func (*AddressTrust) ProtoMessage() {}
 
 func (x *AddressTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[1]
+	mi := &file_roster_v1_daemon_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -291,7 +365,7 @@ func (x *AddressTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddressTrust.ProtoReflect.Descriptor instead.
 func (*AddressTrust) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{1}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *AddressTrust) GetLists() []*TrustList {
@@ -340,7 +414,7 @@ type TrustList struct {
 
 func (x *TrustList) Reset() {
 	*x = TrustList{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +426,7 @@ func (x *TrustList) String() string {
 func (*TrustList) ProtoMessage() {}
 
 func (x *TrustList) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[2]
+	mi := &file_roster_v1_daemon_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +439,7 @@ func (x *TrustList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustList.ProtoReflect.Descriptor instead.
 func (*TrustList) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{2}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TrustList) GetSetting() string {
@@ -413,7 +487,7 @@ type PushShards struct {
 
 func (x *PushShards) Reset() {
 	*x = PushShards{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[3]
+	mi := &file_roster_v1_daemon_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -425,7 +499,7 @@ func (x *PushShards) String() string {
 func (*PushShards) ProtoMessage() {}
 
 func (x *PushShards) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[3]
+	mi := &file_roster_v1_daemon_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -438,7 +512,7 @@ func (x *PushShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PushShards.ProtoReflect.Descriptor instead.
 func (*PushShards) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{3}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PushShards) GetTotal() uint32 {
@@ -481,7 +555,7 @@ type StoreUse struct {
 
 func (x *StoreUse) Reset() {
 	*x = StoreUse{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[4]
+	mi := &file_roster_v1_daemon_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +567,7 @@ func (x *StoreUse) String() string {
 func (*StoreUse) ProtoMessage() {}
 
 func (x *StoreUse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[4]
+	mi := &file_roster_v1_daemon_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +580,7 @@ func (x *StoreUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreUse.ProtoReflect.Descriptor instead.
 func (*StoreUse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{4}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StoreUse) GetStore() string {
@@ -550,7 +624,7 @@ type StoreAnswer struct {
 
 func (x *StoreAnswer) Reset() {
 	*x = StoreAnswer{}
-	mi := &file_roster_v1_daemon_proto_msgTypes[5]
+	mi := &file_roster_v1_daemon_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +636,7 @@ func (x *StoreAnswer) String() string {
 func (*StoreAnswer) ProtoMessage() {}
 
 func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_daemon_proto_msgTypes[5]
+	mi := &file_roster_v1_daemon_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +649,7 @@ func (x *StoreAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreAnswer.ProtoReflect.Descriptor instead.
 func (*StoreAnswer) Descriptor() ([]byte, []int) {
-	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{5}
+	return file_roster_v1_daemon_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StoreAnswer) GetTicket() string {
@@ -596,7 +670,7 @@ var File_roster_v1_daemon_proto protoreflect.FileDescriptor
 
 const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\n" +
-	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xbe\x06\n" +
+	"\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xff\x06\n" +
 	"\fDaemonReport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x18\n" +
@@ -619,7 +693,14 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"\x05users\x18\x11 \x01(\v2\x15.roster.v1.UserReportR\x05users\x12'\n" +
 	"\x04flow\x18\x12 \x01(\v2\x13.roster.v1.MailFlowR\x04flow\x12-\n" +
 	"\x12deliveries_unknown\x18\x13 \x01(\bR\x11deliveriesUnknown\x12-\n" +
-	"\x05trust\x18( \x01(\v2\x17.roster.v1.AddressTrustR\x05trust\"\xa8\x01\n" +
+	"\x05trust\x18( \x01(\v2\x17.roster.v1.AddressTrustR\x05trust\x12?\n" +
+	"\x0estore_timeouts\x18- \x01(\v2\x18.roster.v1.StoreTimeoutsR\rstoreTimeouts\"d\n" +
+	"\rStoreTimeouts\x12\x1e\n" +
+	"\n" +
+	"postgresql\x18\x01 \x01(\bR\n" +
+	"postgresql\x12\x19\n" +
+	"\btoo_long\x18\x02 \x03(\tR\atooLong\x12\x18\n" +
+	"\aunknown\x18\x03 \x01(\tR\aunknown\"\xa8\x01\n" +
 	"\fAddressTrust\x12*\n" +
 	"\x05lists\x18\x01 \x03(\v2\x14.roster.v1.TrustListR\x05lists\x12\x1e\n" +
 	"\n" +
@@ -658,39 +739,41 @@ func file_roster_v1_daemon_proto_rawDescGZIP() []byte {
 	return file_roster_v1_daemon_proto_rawDescData
 }
 
-var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_roster_v1_daemon_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_roster_v1_daemon_proto_goTypes = []any{
 	(*DaemonReport)(nil),      // 0: roster.v1.DaemonReport
-	(*AddressTrust)(nil),      // 1: roster.v1.AddressTrust
-	(*TrustList)(nil),         // 2: roster.v1.TrustList
-	(*PushShards)(nil),        // 3: roster.v1.PushShards
-	(*StoreUse)(nil),          // 4: roster.v1.StoreUse
-	(*StoreAnswer)(nil),       // 5: roster.v1.StoreAnswer
-	(*QueueSummary)(nil),      // 6: roster.v1.QueueSummary
-	(*QueueMoveProgress)(nil), // 7: roster.v1.QueueMoveProgress
-	(*QueueHandover)(nil),     // 8: roster.v1.QueueHandover
-	(*MailCertificate)(nil),   // 9: roster.v1.MailCertificate
-	(*Sender)(nil),            // 10: roster.v1.Sender
-	(*UserReport)(nil),        // 11: roster.v1.UserReport
-	(*MailFlow)(nil),          // 12: roster.v1.MailFlow
+	(*StoreTimeouts)(nil),     // 1: roster.v1.StoreTimeouts
+	(*AddressTrust)(nil),      // 2: roster.v1.AddressTrust
+	(*TrustList)(nil),         // 3: roster.v1.TrustList
+	(*PushShards)(nil),        // 4: roster.v1.PushShards
+	(*StoreUse)(nil),          // 5: roster.v1.StoreUse
+	(*StoreAnswer)(nil),       // 6: roster.v1.StoreAnswer
+	(*QueueSummary)(nil),      // 7: roster.v1.QueueSummary
+	(*QueueMoveProgress)(nil), // 8: roster.v1.QueueMoveProgress
+	(*QueueHandover)(nil),     // 9: roster.v1.QueueHandover
+	(*MailCertificate)(nil),   // 10: roster.v1.MailCertificate
+	(*Sender)(nil),            // 11: roster.v1.Sender
+	(*UserReport)(nil),        // 12: roster.v1.UserReport
+	(*MailFlow)(nil),          // 13: roster.v1.MailFlow
 }
 var file_roster_v1_daemon_proto_depIdxs = []int32{
-	6,  // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
-	7,  // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
-	4,  // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
-	8,  // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
-	3,  // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
-	9,  // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
-	10, // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
-	11, // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
-	12, // 8: roster.v1.DaemonReport.flow:type_name -> roster.v1.MailFlow
-	1,  // 9: roster.v1.DaemonReport.trust:type_name -> roster.v1.AddressTrust
-	2,  // 10: roster.v1.AddressTrust.lists:type_name -> roster.v1.TrustList
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	7,  // 0: roster.v1.DaemonReport.queue:type_name -> roster.v1.QueueSummary
+	8,  // 1: roster.v1.DaemonReport.move:type_name -> roster.v1.QueueMoveProgress
+	5,  // 2: roster.v1.DaemonReport.store_use:type_name -> roster.v1.StoreUse
+	9,  // 3: roster.v1.DaemonReport.handover:type_name -> roster.v1.QueueHandover
+	4,  // 4: roster.v1.DaemonReport.push:type_name -> roster.v1.PushShards
+	10, // 5: roster.v1.DaemonReport.certificates:type_name -> roster.v1.MailCertificate
+	11, // 6: roster.v1.DaemonReport.sender:type_name -> roster.v1.Sender
+	12, // 7: roster.v1.DaemonReport.users:type_name -> roster.v1.UserReport
+	13, // 8: roster.v1.DaemonReport.flow:type_name -> roster.v1.MailFlow
+	2,  // 9: roster.v1.DaemonReport.trust:type_name -> roster.v1.AddressTrust
+	1,  // 10: roster.v1.DaemonReport.store_timeouts:type_name -> roster.v1.StoreTimeouts
+	3,  // 11: roster.v1.AddressTrust.lists:type_name -> roster.v1.TrustList
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_daemon_proto_init() }
@@ -708,7 +791,7 @@ func file_roster_v1_daemon_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_daemon_proto_rawDesc), len(file_roster_v1_daemon_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -34,7 +34,14 @@ function headlineOf(headline, status) {
   return h("section", { class: "headline" },
     h("h1", { class: `state ${status.state}` }, headline),
     h("p", { class: "dim" }, facts.join(" · ")),
-    findings(status));
+    findings(status),
+    openItems(status.open_items));
+}
+
+function openItems(count) {
+  if (!count) return null;
+  return h("p", { id: "open-items", class: "dim" },
+    `Before production: ${count} ${count === 1 ? "item is" : "items are"} open; see `, h("code", null, "roster doctor"));
 }
 
 function survival(survives) {

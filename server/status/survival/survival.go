@@ -69,6 +69,13 @@ func (c *Cache) Of(state *fsm.State) *v1.Survival {
 	return known.survival
 }
 
+// Note stores an answer that a caller has computed itself.
+func (c *Cache) Note(state *fsm.State, survival *v1.Survival) {
+	if key := c.key(state); key == c.key(c.machine.State()) {
+		c.newest.Store(&answer{key, survival})
+	}
+}
+
 // Run computes the answer after its inputs have changed, and have then stayed the same for
 // quietPeriod. It runs until ctx ends. It compares whole states, so it misses no change.
 func (c *Cache) Run(ctx context.Context) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"net/netip"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -108,6 +109,12 @@ func SourceOf(ctx context.Context) string {
 		return accept.Source(p.Addr)
 	}
 	return ""
+}
+
+// AddressOf returns the caller's IP address. It is not valid if that is unknown.
+func AddressOf(ctx context.Context) netip.Addr {
+	address, _ := netip.ParseAddrPort(peerAddress(ctx))
+	return address.Addr().Unmap().WithZone("")
 }
 
 func peerAddress(ctx context.Context) string {

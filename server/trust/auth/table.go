@@ -126,6 +126,11 @@ var table = map[string][]identity.Role{
 	// A snapshot has the whole state, also the requests of every caller.
 	v1.ClusterService_SaveSnapshot_FullMethodName: admins,
 
+	v1.DoctorService_GetChecklist_FullMethodName:  readers,
+	v1.DoctorService_AcceptItems_FullMethodName:   operators,
+	v1.DoctorService_WithdrawItems_FullMethodName: operators,
+	v1.DoctorService_ConfirmBackup_FullMethodName: admins,
+
 	v1.EventService_ListEvents_FullMethodName:  readers,
 	v1.EventService_WatchEvents_FullMethodName: readers,
 

@@ -60,7 +60,7 @@ func TestEveryMethodIsInTheTableAndNothingElseIs(t *testing.T) {
 var verbs = []string{"Get", "List", "Watch", "Plan", "Diff", "Check", "Simulate", "Survive", "Explain", "Compare"}
 
 // forAdmins are the public methods that only an admin may call.
-var forAdmins = []string{"CreateUser", "RevokeCertificates", "CreateToken", "RevokeToken", "RotateAuthority", "ExportAuthority", "ApplyTopology", "JoinMember", "RemoveMember", "SaveSnapshot", "GetProcess"}
+var forAdmins = []string{"CreateUser", "RevokeCertificates", "CreateToken", "RevokeToken", "RotateAuthority", "ExportAuthority", "ApplyTopology", "JoinMember", "RemoveMember", "SaveSnapshot", "ConfirmBackup", "GetProcess"}
 
 func TestRolesMayCallWhatTheyShould(t *testing.T) {
 	for _, m := range declared(t) {

@@ -382,6 +382,7 @@ class Survival(google.protobuf.message.Message):
     FATAL_FIELD_NUMBER: builtins.int
     UNKEPT_FIELD_NUMBER: builtins.int
     TIME_FIELD_NUMBER: builtins.int
+    HARMFUL_FIELD_NUMBER: builtins.int
     any_node: builtins.bool
     """True if the cluster survives the loss of any one node, zone or region:
     every service still has a ready node at once, and reaches its floor after
@@ -407,6 +408,12 @@ class Survival(google.protobuf.message.Message):
     def time(self) -> google.protobuf.timestamp_pb2.Timestamp:
         """The leader's time of the state that was examined."""
         pass
+    @property
+    def harmful(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.reason_pb2.Reason]:
+        """One fatal loss of a node, a zone and a region that needs an operator. A task
+        that another node takes over does not count, nor does the only zone or region.
+        """
+        pass
     def __init__(self,
         *,
         any_node: builtins.bool = ...,
@@ -416,9 +423,10 @@ class Survival(google.protobuf.message.Message):
         fatal: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
         unkept: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
         time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        harmful: typing.Optional[typing.Iterable[roster.v1.reason_pb2.Reason]] = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["time",b"time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["any_node",b"any_node","any_region",b"any_region","any_zone",b"any_zone","fatal",b"fatal","members",b"members","time",b"time","unkept",b"unkept"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["any_node",b"any_node","any_region",b"any_region","any_zone",b"any_zone","fatal",b"fatal","harmful",b"harmful","members",b"members","time",b"time","unkept",b"unkept"]) -> None: ...
 global___Survival = Survival
 
 class ServiceStatus(google.protobuf.message.Message):
@@ -725,6 +733,7 @@ class Status(google.protobuf.message.Message):
     SPARES_FIELD_NUMBER: builtins.int
     VERIFIERS_FIELD_NUMBER: builtins.int
     BALANCERS_FIELD_NUMBER: builtins.int
+    OPEN_ITEMS_FIELD_NUMBER: builtins.int
     PROBLEMS_FIELD_NUMBER: builtins.int
     state: global___StatusState.ValueType
     @property
@@ -840,6 +849,11 @@ class Status(google.protobuf.message.Message):
     def balancers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.backend_pb2.Balancer]:
         """The balancers whose renderers report, sorted by name."""
         pass
+    open_items: builtins.int
+    """The number of open items of `roster doctor`. They do not change the state.
+    Not set in a past status, and in `roster dev`.
+    """
+
     @property
     def problems(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[roster.v1.problem_pb2.Problem]:
         """The facts behind state, findings and sentences. Like the sentences, it has
@@ -885,11 +899,15 @@ class Status(google.protobuf.message.Message):
         spares: typing.Optional[typing.Iterable[roster.v1.health_pb2.Spare]] = ...,
         verifiers: typing.Optional[typing.Iterable[roster.v1.verify_pb2.VerifierStatus]] = ...,
         balancers: typing.Optional[typing.Iterable[roster.v1.backend_pb2.Balancer]] = ...,
+        open_items: typing.Optional[builtins.int] = ...,
         problems: typing.Optional[typing.Iterable[roster.v1.problem_pb2.Problem]] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","age",b"age","dns_serial",b"dns_serial","endpoints",b"endpoints","maintenance",b"maintenance","rollout",b"rollout","safe_mode",b"safe_mode","survival",b"survival","time",b"time","topology",b"topology"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","age",b"age","answered_by",b"answered_by","balancers",b"balancers","cluster",b"cluster","cluster_id",b"cluster_id","dns_serial",b"dns_serial","endpoints",b"endpoints","epoch",b"epoch","expiring_certificates",b"expiring_certificates","findings",b"findings","freezes",b"freezes","index",b"index","mail_certificate_warnings",b"mail_certificate_warnings","maintenance",b"maintenance","members",b"members","nodes",b"nodes","offline_user_groups",b"offline_user_groups","passed_on_to",b"passed_on_to","planned_work",b"planned_work","plans",b"plans","problems",b"problems","profile",b"profile","rollout",b"rollout","safe_mode",b"safe_mode","scaled_pools",b"scaled_pools","schema",b"schema","sentences",b"sentences","services",b"services","settled",b"settled","shortages",b"shortages","spares",b"spares","stale",b"stale","state",b"state","survival",b"survival","term",b"term","time",b"time","topology",b"topology","verifiers",b"verifiers"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","_open_items",b"_open_items","age",b"age","dns_serial",b"dns_serial","endpoints",b"endpoints","maintenance",b"maintenance","open_items",b"open_items","rollout",b"rollout","safe_mode",b"safe_mode","survival",b"survival","time",b"time","topology",b"topology"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["_dns_serial",b"_dns_serial","_open_items",b"_open_items","age",b"age","answered_by",b"answered_by","balancers",b"balancers","cluster",b"cluster","cluster_id",b"cluster_id","dns_serial",b"dns_serial","endpoints",b"endpoints","epoch",b"epoch","expiring_certificates",b"expiring_certificates","findings",b"findings","freezes",b"freezes","index",b"index","mail_certificate_warnings",b"mail_certificate_warnings","maintenance",b"maintenance","members",b"members","nodes",b"nodes","offline_user_groups",b"offline_user_groups","open_items",b"open_items","passed_on_to",b"passed_on_to","planned_work",b"planned_work","plans",b"plans","problems",b"problems","profile",b"profile","rollout",b"rollout","safe_mode",b"safe_mode","scaled_pools",b"scaled_pools","schema",b"schema","sentences",b"sentences","services",b"services","settled",b"settled","shortages",b"shortages","spares",b"spares","stale",b"stale","state",b"state","survival",b"survival","term",b"term","time",b"time","topology",b"topology","verifiers",b"verifiers"]) -> None: ...
+    @typing.overload
     def WhichOneof(self, oneof_group: typing_extensions.Literal["_dns_serial",b"_dns_serial"]) -> typing.Optional[typing_extensions.Literal["dns_serial"]]: ...
+    @typing.overload
+    def WhichOneof(self, oneof_group: typing_extensions.Literal["_open_items",b"_open_items"]) -> typing.Optional[typing_extensions.Literal["open_items"]]: ...
 global___Status = Status
 
 class Finding(google.protobuf.message.Message):

@@ -38,6 +38,7 @@ class DaemonReport(google.protobuf.message.Message):
     FLOW_FIELD_NUMBER: builtins.int
     DELIVERIES_UNKNOWN_FIELD_NUMBER: builtins.int
     TRUST_FIELD_NUMBER: builtins.int
+    STORE_TIMEOUTS_FIELD_NUMBER: builtins.int
     name: typing.Text
     """As in ServiceClaim.daemon."""
 
@@ -116,6 +117,12 @@ class DaemonReport(google.protobuf.message.Message):
     def trust(self) -> global___AddressTrust:
         """Null unless the agent knows where this mail server keeps such settings."""
         pass
+    @property
+    def store_timeouts(self) -> global___StoreTimeouts:
+        """Null unless the daemon is a Stalwart with a shared store, whose config the
+        agent knows.
+        """
+        pass
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -138,10 +145,36 @@ class DaemonReport(google.protobuf.message.Message):
         flow: typing.Optional[roster.v1.queue_pb2.MailFlow] = ...,
         deliveries_unknown: builtins.bool = ...,
         trust: typing.Optional[global___AddressTrust] = ...,
+        store_timeouts: typing.Optional[global___StoreTimeouts] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["flow",b"flow","handover",b"handover","move",b"move","push",b"push","queue",b"queue","sender",b"sender","store_use",b"store_use","trust",b"trust","users",b"users"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["certificates",b"certificates","changed_config",b"changed_config","deliveries_unknown",b"deliveries_unknown","disk_version",b"disk_version","flow",b"flow","handover",b"handover","move",b"move","moves_queue",b"moves_queue","name",b"name","program_changed",b"program_changed","push",b"push","queue",b"queue","running",b"running","sender",b"sender","software",b"software","store_use",b"store_use","trust",b"trust","users",b"users","version",b"version","version_error",b"version_error"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["flow",b"flow","handover",b"handover","move",b"move","push",b"push","queue",b"queue","sender",b"sender","store_timeouts",b"store_timeouts","store_use",b"store_use","trust",b"trust","users",b"users"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["certificates",b"certificates","changed_config",b"changed_config","deliveries_unknown",b"deliveries_unknown","disk_version",b"disk_version","flow",b"flow","handover",b"handover","move",b"move","moves_queue",b"moves_queue","name",b"name","program_changed",b"program_changed","push",b"push","queue",b"queue","running",b"running","sender",b"sender","software",b"software","store_timeouts",b"store_timeouts","store_use",b"store_use","trust",b"trust","users",b"users","version",b"version","version_error",b"version_error"]) -> None: ...
 global___DaemonReport = DaemonReport
+
+class StoreTimeouts(google.protobuf.message.Message):
+    """StoreTimeouts says whether a database soon frees the locks of a dead node."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    POSTGRESQL_FIELD_NUMBER: builtins.int
+    TOO_LONG_FIELD_NUMBER: builtins.int
+    UNKNOWN_FIELD_NUMBER: builtins.int
+    postgresql: builtins.bool
+    """False for other databases than PostgreSQL. Roster does not test those."""
+
+    @property
+    def too_long(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The settings that are off or too long. At most 8."""
+        pass
+    unknown: typing.Text
+    """Why the agent cannot read the settings. Empty if it has read them."""
+
+    def __init__(self,
+        *,
+        postgresql: builtins.bool = ...,
+        too_long: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        unknown: typing.Text = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["postgresql",b"postgresql","too_long",b"too_long","unknown",b"unknown"]) -> None: ...
+global___StoreTimeouts = StoreTimeouts
 
 class AddressTrust(google.protobuf.message.Message):
     """AddressTrust says which addresses a daemon trusts more than strangers. A

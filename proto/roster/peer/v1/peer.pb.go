@@ -13,8 +13,10 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	v1 "roster/proto/roster/store/v1"
+	v11 "roster/proto/roster/v1"
 	sync "sync"
 	unsafe "unsafe"
 )
@@ -1436,6 +1438,7 @@ type ReachResponse struct {
 	// The leader, as far as this member knows.
 	Leader        string       `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
 	Secondaries   []*Secondary `protobuf:"bytes,4,rep,name=secondaries,proto3" json:"secondaries,omitempty"`
+	Setup         *MemberSetup `protobuf:"bytes,5,opt,name=setup,proto3" json:"setup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1498,6 +1501,85 @@ func (x *ReachResponse) GetSecondaries() []*Secondary {
 	return nil
 }
 
+func (x *ReachResponse) GetSetup() *MemberSetup {
+	if x != nil {
+		return x.Setup
+	}
+	return nil
+}
+
+// MemberSetup is what the checklist for production needs to know of one member.
+type MemberSetup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The profile with which it runs. A flag may override that of the cluster.
+	Profile   v11.TimingProfile `protobuf:"varint,1,opt,name=profile,proto3,enum=roster.v1.TimingProfile" json:"profile,omitempty"`
+	ServesDns bool              `protobuf:"varint,2,opt,name=serves_dns,json=servesDns,proto3" json:"serves_dns,omitempty"`
+	// When it saved its newest nightly snapshot. Null if it has none.
+	SnapshotTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=snapshot_time,json=snapshotTime,proto3" json:"snapshot_time,omitempty"`
+	// Why its last attempt to save one failed. Empty if it did not.
+	SnapshotFailure string `protobuf:"bytes,4,opt,name=snapshot_failure,json=snapshotFailure,proto3" json:"snapshot_failure,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *MemberSetup) Reset() {
+	*x = MemberSetup{}
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberSetup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberSetup) ProtoMessage() {}
+
+func (x *MemberSetup) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberSetup.ProtoReflect.Descriptor instead.
+func (*MemberSetup) Descriptor() ([]byte, []int) {
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *MemberSetup) GetProfile() v11.TimingProfile {
+	if x != nil {
+		return x.Profile
+	}
+	return v11.TimingProfile(0)
+}
+
+func (x *MemberSetup) GetServesDns() bool {
+	if x != nil {
+		return x.ServesDns
+	}
+	return false
+}
+
+func (x *MemberSetup) GetSnapshotTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SnapshotTime
+	}
+	return nil
+}
+
+func (x *MemberSetup) GetSnapshotFailure() string {
+	if x != nil {
+		return x.SnapshotFailure
+	}
+	return ""
+}
+
 // Secondary is what an address of --dns-notify has told a member.
 type Secondary struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1514,7 +1596,7 @@ type Secondary struct {
 
 func (x *Secondary) Reset() {
 	*x = Secondary{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1608,7 @@ func (x *Secondary) String() string {
 func (*Secondary) ProtoMessage() {}
 
 func (x *Secondary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[26]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1621,7 @@ func (x *Secondary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secondary.ProtoReflect.Descriptor instead.
 func (*Secondary) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{26}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Secondary) GetAddress() string {
@@ -1584,7 +1666,7 @@ type LocateRequest struct {
 
 func (x *LocateRequest) Reset() {
 	*x = LocateRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1678,7 @@ func (x *LocateRequest) String() string {
 func (*LocateRequest) ProtoMessage() {}
 
 func (x *LocateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[27]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1691,7 @@ func (x *LocateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateRequest.ProtoReflect.Descriptor instead.
 func (*LocateRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{27}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LocateRequest) GetMember() string {
@@ -1645,7 +1727,7 @@ type LocateResponse struct {
 
 func (x *LocateResponse) Reset() {
 	*x = LocateResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1739,7 @@ func (x *LocateResponse) String() string {
 func (*LocateResponse) ProtoMessage() {}
 
 func (x *LocateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[28]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1752,7 @@ func (x *LocateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateResponse.ProtoReflect.Descriptor instead.
 func (*LocateResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{28}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LocateResponse) GetAddress() string {
@@ -1701,7 +1783,7 @@ type AnnounceRequest struct {
 
 func (x *AnnounceRequest) Reset() {
 	*x = AnnounceRequest{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1795,7 @@ func (x *AnnounceRequest) String() string {
 func (*AnnounceRequest) ProtoMessage() {}
 
 func (x *AnnounceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[29]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1808,7 @@ func (x *AnnounceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceRequest.ProtoReflect.Descriptor instead.
 func (*AnnounceRequest) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{29}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AnnounceRequest) GetMember() string {
@@ -1766,7 +1848,7 @@ type AnnounceResponse struct {
 
 func (x *AnnounceResponse) Reset() {
 	*x = AnnounceResponse{}
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1860,7 @@ func (x *AnnounceResponse) String() string {
 func (*AnnounceResponse) ProtoMessage() {}
 
 func (x *AnnounceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_peer_v1_peer_proto_msgTypes[30]
+	mi := &file_roster_peer_v1_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,14 +1873,14 @@ func (x *AnnounceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceResponse.ProtoReflect.Descriptor instead.
 func (*AnnounceResponse) Descriptor() ([]byte, []int) {
-	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{30}
+	return file_roster_peer_v1_peer_proto_rawDescGZIP(), []int{31}
 }
 
 var File_roster_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x19roster/peer/v1/peer.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1broster/peer/v1/figure.proto\x1a\x1droster/store/v1/command.proto\"I\n" +
+	"\x19roster/peer/v1/peer.proto\x12\x0eroster.peer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1broster/peer/v1/figure.proto\x1a\x1droster/store/v1/command.proto\x1a\x17roster/v1/cluster.proto\"I\n" +
 	"\x0eProposeRequest\x127\n" +
 	"\tenvelopes\x18\x01 \x03(\v2\x19.roster.store.v1.EnvelopeR\tenvelopes\"D\n" +
 	"\x0fProposeResponse\x121\n" +
@@ -1877,12 +1959,19 @@ const file_roster_peer_v1_peer_proto_rawDesc = "" +
 	"\tunreached\x18\x02 \x03(\v2\x19.roster.peer.v1.UnreachedR\tunreached\"Z\n" +
 	"\tUnreached\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x125\n" +
-	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\xb5\x01\n" +
+	"\bduration\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\bduration\"\xe8\x01\n" +
 	"\rReachResponse\x12\x16\n" +
 	"\x06member\x18\x01 \x01(\tR\x06member\x127\n" +
 	"\tunreached\x18\x02 \x03(\v2\x19.roster.peer.v1.UnreachedR\tunreached\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\tR\x06leader\x12;\n" +
-	"\vsecondaries\x18\x04 \x03(\v2\x19.roster.peer.v1.SecondaryR\vsecondaries\"\x88\x01\n" +
+	"\vsecondaries\x18\x04 \x03(\v2\x19.roster.peer.v1.SecondaryR\vsecondaries\x121\n" +
+	"\x05setup\x18\x05 \x01(\v2\x1b.roster.peer.v1.MemberSetupR\x05setup\"\xcc\x01\n" +
+	"\vMemberSetup\x122\n" +
+	"\aprofile\x18\x01 \x01(\x0e2\x18.roster.v1.TimingProfileR\aprofile\x12\x1d\n" +
+	"\n" +
+	"serves_dns\x18\x02 \x01(\bR\tservesDns\x12?\n" +
+	"\rsnapshot_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\fsnapshotTime\x12)\n" +
+	"\x10snapshot_failure\x18\x04 \x01(\tR\x0fsnapshotFailure\"\x88\x01\n" +
 	"\tSecondary\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x1b\n" +
 	"\x06serial\x18\x02 \x01(\rH\x00R\x06serial\x88\x01\x01\x12\x18\n" +
@@ -1931,91 +2020,97 @@ func file_roster_peer_v1_peer_proto_rawDescGZIP() []byte {
 	return file_roster_peer_v1_peer_proto_rawDescData
 }
 
-var file_roster_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_roster_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
 var file_roster_peer_v1_peer_proto_goTypes = []any{
-	(*ProposeRequest)(nil),      // 0: roster.peer.v1.ProposeRequest
-	(*ProposeResponse)(nil),     // 1: roster.peer.v1.ProposeResponse
-	(*ReadIndexRequest)(nil),    // 2: roster.peer.v1.ReadIndexRequest
-	(*ReadIndexResponse)(nil),   // 3: roster.peer.v1.ReadIndexResponse
-	(*RelayRequest)(nil),        // 4: roster.peer.v1.RelayRequest
-	(*ClosedPorts)(nil),         // 5: roster.peer.v1.ClosedPorts
-	(*RelaySession)(nil),        // 6: roster.peer.v1.RelaySession
-	(*RelayResponse)(nil),       // 7: roster.peer.v1.RelayResponse
-	(*PromoteRequest)(nil),      // 8: roster.peer.v1.PromoteRequest
-	(*PromoteResponse)(nil),     // 9: roster.peer.v1.PromoteResponse
-	(*MembershipRequest)(nil),   // 10: roster.peer.v1.MembershipRequest
-	(*AddMember)(nil),           // 11: roster.peer.v1.AddMember
-	(*MembershipResponse)(nil),  // 12: roster.peer.v1.MembershipResponse
-	(*ContactsRequest)(nil),     // 13: roster.peer.v1.ContactsRequest
-	(*ContactsResponse)(nil),    // 14: roster.peer.v1.ContactsResponse
-	(*Conflict)(nil),            // 15: roster.peer.v1.Conflict
-	(*WaitAppliedRequest)(nil),  // 16: roster.peer.v1.WaitAppliedRequest
-	(*WaitAppliedResponse)(nil), // 17: roster.peer.v1.WaitAppliedResponse
-	(*EndRevokedRequest)(nil),   // 18: roster.peer.v1.EndRevokedRequest
-	(*EndRevokedResponse)(nil),  // 19: roster.peer.v1.EndRevokedResponse
-	(*Contact)(nil),             // 20: roster.peer.v1.Contact
-	(*HashStateRequest)(nil),    // 21: roster.peer.v1.HashStateRequest
-	(*HashStateResponse)(nil),   // 22: roster.peer.v1.HashStateResponse
-	(*ReachRequest)(nil),        // 23: roster.peer.v1.ReachRequest
-	(*Unreached)(nil),           // 24: roster.peer.v1.Unreached
-	(*ReachResponse)(nil),       // 25: roster.peer.v1.ReachResponse
-	(*Secondary)(nil),           // 26: roster.peer.v1.Secondary
-	(*LocateRequest)(nil),       // 27: roster.peer.v1.LocateRequest
-	(*LocateResponse)(nil),      // 28: roster.peer.v1.LocateResponse
-	(*AnnounceRequest)(nil),     // 29: roster.peer.v1.AnnounceRequest
-	(*AnnounceResponse)(nil),    // 30: roster.peer.v1.AnnounceResponse
-	(*v1.Envelope)(nil),         // 31: roster.store.v1.Envelope
-	(*v1.Result)(nil),           // 32: roster.store.v1.Result
-	(*durationpb.Duration)(nil), // 33: google.protobuf.Duration
-	(*NodeFigures)(nil),         // 34: roster.peer.v1.NodeFigures
+	(*ProposeRequest)(nil),        // 0: roster.peer.v1.ProposeRequest
+	(*ProposeResponse)(nil),       // 1: roster.peer.v1.ProposeResponse
+	(*ReadIndexRequest)(nil),      // 2: roster.peer.v1.ReadIndexRequest
+	(*ReadIndexResponse)(nil),     // 3: roster.peer.v1.ReadIndexResponse
+	(*RelayRequest)(nil),          // 4: roster.peer.v1.RelayRequest
+	(*ClosedPorts)(nil),           // 5: roster.peer.v1.ClosedPorts
+	(*RelaySession)(nil),          // 6: roster.peer.v1.RelaySession
+	(*RelayResponse)(nil),         // 7: roster.peer.v1.RelayResponse
+	(*PromoteRequest)(nil),        // 8: roster.peer.v1.PromoteRequest
+	(*PromoteResponse)(nil),       // 9: roster.peer.v1.PromoteResponse
+	(*MembershipRequest)(nil),     // 10: roster.peer.v1.MembershipRequest
+	(*AddMember)(nil),             // 11: roster.peer.v1.AddMember
+	(*MembershipResponse)(nil),    // 12: roster.peer.v1.MembershipResponse
+	(*ContactsRequest)(nil),       // 13: roster.peer.v1.ContactsRequest
+	(*ContactsResponse)(nil),      // 14: roster.peer.v1.ContactsResponse
+	(*Conflict)(nil),              // 15: roster.peer.v1.Conflict
+	(*WaitAppliedRequest)(nil),    // 16: roster.peer.v1.WaitAppliedRequest
+	(*WaitAppliedResponse)(nil),   // 17: roster.peer.v1.WaitAppliedResponse
+	(*EndRevokedRequest)(nil),     // 18: roster.peer.v1.EndRevokedRequest
+	(*EndRevokedResponse)(nil),    // 19: roster.peer.v1.EndRevokedResponse
+	(*Contact)(nil),               // 20: roster.peer.v1.Contact
+	(*HashStateRequest)(nil),      // 21: roster.peer.v1.HashStateRequest
+	(*HashStateResponse)(nil),     // 22: roster.peer.v1.HashStateResponse
+	(*ReachRequest)(nil),          // 23: roster.peer.v1.ReachRequest
+	(*Unreached)(nil),             // 24: roster.peer.v1.Unreached
+	(*ReachResponse)(nil),         // 25: roster.peer.v1.ReachResponse
+	(*MemberSetup)(nil),           // 26: roster.peer.v1.MemberSetup
+	(*Secondary)(nil),             // 27: roster.peer.v1.Secondary
+	(*LocateRequest)(nil),         // 28: roster.peer.v1.LocateRequest
+	(*LocateResponse)(nil),        // 29: roster.peer.v1.LocateResponse
+	(*AnnounceRequest)(nil),       // 30: roster.peer.v1.AnnounceRequest
+	(*AnnounceResponse)(nil),      // 31: roster.peer.v1.AnnounceResponse
+	(*v1.Envelope)(nil),           // 32: roster.store.v1.Envelope
+	(*v1.Result)(nil),             // 33: roster.store.v1.Result
+	(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
+	(*NodeFigures)(nil),           // 35: roster.peer.v1.NodeFigures
+	(v11.TimingProfile)(0),        // 36: roster.v1.TimingProfile
+	(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
 }
 var file_roster_peer_v1_peer_proto_depIdxs = []int32{
-	31, // 0: roster.peer.v1.ProposeRequest.envelopes:type_name -> roster.store.v1.Envelope
-	32, // 1: roster.peer.v1.ProposeResponse.results:type_name -> roster.store.v1.Result
+	32, // 0: roster.peer.v1.ProposeRequest.envelopes:type_name -> roster.store.v1.Envelope
+	33, // 1: roster.peer.v1.ProposeResponse.results:type_name -> roster.store.v1.Result
 	6,  // 2: roster.peer.v1.RelayRequest.sessions:type_name -> roster.peer.v1.RelaySession
-	33, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
+	34, // 3: roster.peer.v1.RelayRequest.listening_duration:type_name -> google.protobuf.Duration
 	6,  // 4: roster.peer.v1.RelayRequest.past:type_name -> roster.peer.v1.RelaySession
 	5,  // 5: roster.peer.v1.RelayRequest.closed:type_name -> roster.peer.v1.ClosedPorts
 	6,  // 6: roster.peer.v1.RelayRequest.refused:type_name -> roster.peer.v1.RelaySession
-	34, // 7: roster.peer.v1.RelayRequest.figures:type_name -> roster.peer.v1.NodeFigures
-	33, // 8: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
+	35, // 7: roster.peer.v1.RelayRequest.figures:type_name -> roster.peer.v1.NodeFigures
+	34, // 8: roster.peer.v1.RelaySession.silent_duration:type_name -> google.protobuf.Duration
 	11, // 9: roster.peer.v1.MembershipRequest.add:type_name -> roster.peer.v1.AddMember
 	20, // 10: roster.peer.v1.ContactsResponse.contacts:type_name -> roster.peer.v1.Contact
 	15, // 11: roster.peer.v1.ContactsResponse.conflicts:type_name -> roster.peer.v1.Conflict
-	33, // 12: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
+	34, // 12: roster.peer.v1.Contact.silent_duration:type_name -> google.protobuf.Duration
 	24, // 13: roster.peer.v1.ReachRequest.unreached:type_name -> roster.peer.v1.Unreached
-	33, // 14: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
+	34, // 14: roster.peer.v1.Unreached.duration:type_name -> google.protobuf.Duration
 	24, // 15: roster.peer.v1.ReachResponse.unreached:type_name -> roster.peer.v1.Unreached
-	26, // 16: roster.peer.v1.ReachResponse.secondaries:type_name -> roster.peer.v1.Secondary
-	0,  // 17: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
-	2,  // 18: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
-	4,  // 19: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
-	8,  // 20: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
-	10, // 21: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
-	13, // 22: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
-	16, // 23: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
-	18, // 24: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
-	21, // 25: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
-	23, // 26: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
-	27, // 27: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
-	29, // 28: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
-	1,  // 29: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
-	3,  // 30: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
-	7,  // 31: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
-	9,  // 32: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
-	12, // 33: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
-	14, // 34: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
-	17, // 35: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
-	19, // 36: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
-	22, // 37: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
-	25, // 38: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
-	28, // 39: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
-	30, // 40: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
-	29, // [29:41] is the sub-list for method output_type
-	17, // [17:29] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	27, // 16: roster.peer.v1.ReachResponse.secondaries:type_name -> roster.peer.v1.Secondary
+	26, // 17: roster.peer.v1.ReachResponse.setup:type_name -> roster.peer.v1.MemberSetup
+	36, // 18: roster.peer.v1.MemberSetup.profile:type_name -> roster.v1.TimingProfile
+	37, // 19: roster.peer.v1.MemberSetup.snapshot_time:type_name -> google.protobuf.Timestamp
+	0,  // 20: roster.peer.v1.PeerService.Propose:input_type -> roster.peer.v1.ProposeRequest
+	2,  // 21: roster.peer.v1.PeerService.ReadIndex:input_type -> roster.peer.v1.ReadIndexRequest
+	4,  // 22: roster.peer.v1.PeerService.Relay:input_type -> roster.peer.v1.RelayRequest
+	8,  // 23: roster.peer.v1.PeerService.Promote:input_type -> roster.peer.v1.PromoteRequest
+	10, // 24: roster.peer.v1.PeerService.Membership:input_type -> roster.peer.v1.MembershipRequest
+	13, // 25: roster.peer.v1.PeerService.Contacts:input_type -> roster.peer.v1.ContactsRequest
+	16, // 26: roster.peer.v1.PeerService.WaitApplied:input_type -> roster.peer.v1.WaitAppliedRequest
+	18, // 27: roster.peer.v1.PeerService.EndRevoked:input_type -> roster.peer.v1.EndRevokedRequest
+	21, // 28: roster.peer.v1.PeerService.HashState:input_type -> roster.peer.v1.HashStateRequest
+	23, // 29: roster.peer.v1.PeerService.Reach:input_type -> roster.peer.v1.ReachRequest
+	28, // 30: roster.peer.v1.PeerService.Locate:input_type -> roster.peer.v1.LocateRequest
+	30, // 31: roster.peer.v1.PeerService.Announce:input_type -> roster.peer.v1.AnnounceRequest
+	1,  // 32: roster.peer.v1.PeerService.Propose:output_type -> roster.peer.v1.ProposeResponse
+	3,  // 33: roster.peer.v1.PeerService.ReadIndex:output_type -> roster.peer.v1.ReadIndexResponse
+	7,  // 34: roster.peer.v1.PeerService.Relay:output_type -> roster.peer.v1.RelayResponse
+	9,  // 35: roster.peer.v1.PeerService.Promote:output_type -> roster.peer.v1.PromoteResponse
+	12, // 36: roster.peer.v1.PeerService.Membership:output_type -> roster.peer.v1.MembershipResponse
+	14, // 37: roster.peer.v1.PeerService.Contacts:output_type -> roster.peer.v1.ContactsResponse
+	17, // 38: roster.peer.v1.PeerService.WaitApplied:output_type -> roster.peer.v1.WaitAppliedResponse
+	19, // 39: roster.peer.v1.PeerService.EndRevoked:output_type -> roster.peer.v1.EndRevokedResponse
+	22, // 40: roster.peer.v1.PeerService.HashState:output_type -> roster.peer.v1.HashStateResponse
+	25, // 41: roster.peer.v1.PeerService.Reach:output_type -> roster.peer.v1.ReachResponse
+	29, // 42: roster.peer.v1.PeerService.Locate:output_type -> roster.peer.v1.LocateResponse
+	31, // 43: roster.peer.v1.PeerService.Announce:output_type -> roster.peer.v1.AnnounceResponse
+	32, // [32:44] is the sub-list for method output_type
+	20, // [20:32] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_roster_peer_v1_peer_proto_init() }
@@ -2029,14 +2124,14 @@ func file_roster_peer_v1_peer_proto_init() {
 		(*MembershipRequest_Remove)(nil),
 		(*MembershipRequest_Transfer)(nil),
 	}
-	file_roster_peer_v1_peer_proto_msgTypes[26].OneofWrappers = []any{}
+	file_roster_peer_v1_peer_proto_msgTypes[27].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_peer_v1_peer_proto_rawDesc), len(file_roster_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   31,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -331,6 +331,9 @@ type Command struct {
 	//	*Command_RevokeCertificates
 	//	*Command_NoteAuthorityExported
 	//	*Command_NoteAccess
+	//	*Command_AcceptItems
+	//	*Command_WithdrawItems
+	//	*Command_NoteBackup
 	//	*Command_MoveQueue
 	//	*Command_ReportRenderer
 	//	*Command_ForgetRenderer
@@ -772,6 +775,33 @@ func (x *Command) GetNoteAccess() *NoteAccess {
 	return nil
 }
 
+func (x *Command) GetAcceptItems() *AcceptItems {
+	if x != nil {
+		if x, ok := x.Command.(*Command_AcceptItems); ok {
+			return x.AcceptItems
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetWithdrawItems() *WithdrawItems {
+	if x != nil {
+		if x, ok := x.Command.(*Command_WithdrawItems); ok {
+			return x.WithdrawItems
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetNoteBackup() *NoteBackup {
+	if x != nil {
+		if x, ok := x.Command.(*Command_NoteBackup); ok {
+			return x.NoteBackup
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetMoveQueue() *MoveQueue {
 	if x != nil {
 		if x, ok := x.Command.(*Command_MoveQueue); ok {
@@ -1056,6 +1086,18 @@ type Command_NoteAccess struct {
 	NoteAccess *NoteAccess `protobuf:"bytes,61,opt,name=note_access,json=noteAccess,proto3,oneof"`
 }
 
+type Command_AcceptItems struct {
+	AcceptItems *AcceptItems `protobuf:"bytes,62,opt,name=accept_items,json=acceptItems,proto3,oneof"`
+}
+
+type Command_WithdrawItems struct {
+	WithdrawItems *WithdrawItems `protobuf:"bytes,63,opt,name=withdraw_items,json=withdrawItems,proto3,oneof"`
+}
+
+type Command_NoteBackup struct {
+	NoteBackup *NoteBackup `protobuf:"bytes,64,opt,name=note_backup,json=noteBackup,proto3,oneof"`
+}
+
 type Command_MoveQueue struct {
 	MoveQueue *MoveQueue `protobuf:"bytes,70,opt,name=move_queue,json=moveQueue,proto3,oneof"`
 }
@@ -1189,6 +1231,12 @@ func (*Command_RevokeCertificates) isCommand_Command() {}
 func (*Command_NoteAuthorityExported) isCommand_Command() {}
 
 func (*Command_NoteAccess) isCommand_Command() {}
+
+func (*Command_AcceptItems) isCommand_Command() {}
+
+func (*Command_WithdrawItems) isCommand_Command() {}
+
+func (*Command_NoteBackup) isCommand_Command() {}
 
 func (*Command_MoveQueue) isCommand_Command() {}
 
@@ -4042,6 +4090,151 @@ func (x *NoteAccess) GetSubject() string {
 	return ""
 }
 
+// AcceptItems stores acceptances of items of the checklist.
+type AcceptItems struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Their actors and times do not count.
+	Acceptances   []*v1.Acceptance `protobuf:"bytes,1,rep,name=acceptances,proto3" json:"acceptances,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptItems) Reset() {
+	*x = AcceptItems{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptItems) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptItems) ProtoMessage() {}
+
+func (x *AcceptItems) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptItems.ProtoReflect.Descriptor instead.
+func (*AcceptItems) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *AcceptItems) GetAcceptances() []*v1.Acceptance {
+	if x != nil {
+		return x.Acceptances
+	}
+	return nil
+}
+
+// WithdrawItems deletes acceptances.
+type WithdrawItems struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []string               `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawItems) Reset() {
+	*x = WithdrawItems{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawItems) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawItems) ProtoMessage() {}
+
+func (x *WithdrawItems) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawItems.ProtoReflect.Descriptor instead.
+func (*WithdrawItems) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *WithdrawItems) GetItems() []string {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// NoteBackup records that a host without a member has stored a file.
+type NoteBackup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  v1.BackupKind          `protobuf:"varint,1,opt,name=kind,proto3,enum=roster.v1.BackupKind" json:"kind,omitempty"`
+	// The IP address of that host.
+	Address       string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteBackup) Reset() {
+	*x = NoteBackup{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteBackup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteBackup) ProtoMessage() {}
+
+func (x *NoteBackup) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteBackup.ProtoReflect.Descriptor instead.
+func (*NoteBackup) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *NoteBackup) GetKind() v1.BackupKind {
+	if x != nil {
+		return x.Kind
+	}
+	return v1.BackupKind(0)
+}
+
+func (x *NoteBackup) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
 // Removes a node's record.
 type RemoveNode struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -4056,7 +4249,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4068,7 +4261,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4081,7 +4274,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -4137,7 +4330,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4149,7 +4342,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4162,7 +4355,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -4225,7 +4418,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4237,7 +4430,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4250,7 +4443,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -4279,7 +4472,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4291,7 +4484,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4304,7 +4497,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -4343,7 +4536,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4548,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4561,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -4411,7 +4604,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4616,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4629,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4514,7 +4707,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4719,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4732,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -4580,7 +4773,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4592,7 +4785,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4605,7 +4798,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -4650,7 +4843,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4662,7 +4855,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4675,7 +4868,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -4720,7 +4913,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4732,7 +4925,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4745,7 +4938,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -4796,7 +4989,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4808,7 +5001,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4821,7 +5014,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -4875,7 +5068,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4887,7 +5080,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4900,7 +5093,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -4935,7 +5128,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4947,7 +5140,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4960,7 +5153,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -4982,7 +5175,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5187,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5200,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -5037,7 +5230,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5049,7 +5242,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5062,7 +5255,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -5089,7 +5282,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5294,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5307,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -5141,7 +5334,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5153,7 +5346,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5166,7 +5359,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -5217,7 +5410,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5422,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5435,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -5277,7 +5470,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5289,7 +5482,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5302,7 +5495,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -5321,7 +5514,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5333,7 +5526,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5346,7 +5539,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -5368,7 +5561,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5380,7 +5573,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5393,7 +5586,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -5450,7 +5643,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5462,7 +5655,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5475,7 +5668,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -5519,7 +5712,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5531,7 +5724,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5544,7 +5737,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -5641,7 +5834,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5653,7 +5846,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5666,7 +5859,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -5711,7 +5904,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5723,7 +5916,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5736,7 +5929,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -5787,7 +5980,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5799,7 +5992,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5812,7 +6005,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -5839,7 +6032,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5851,7 +6044,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5864,7 +6057,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -5886,7 +6079,7 @@ type PutUserTable struct {
 
 func (x *PutUserTable) Reset() {
 	*x = PutUserTable{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[73]
+	mi := &file_roster_store_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5898,7 +6091,7 @@ func (x *PutUserTable) String() string {
 func (*PutUserTable) ProtoMessage() {}
 
 func (x *PutUserTable) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[73]
+	mi := &file_roster_store_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5911,7 +6104,7 @@ func (x *PutUserTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
 func (*PutUserTable) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PutUserTable) GetTable() *v1.UserTable {
@@ -5938,7 +6131,7 @@ type ConfirmFenced struct {
 
 func (x *ConfirmFenced) Reset() {
 	*x = ConfirmFenced{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[74]
+	mi := &file_roster_store_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5950,7 +6143,7 @@ func (x *ConfirmFenced) String() string {
 func (*ConfirmFenced) ProtoMessage() {}
 
 func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[74]
+	mi := &file_roster_store_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5963,7 +6156,7 @@ func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
 func (*ConfirmFenced) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ConfirmFenced) GetId() string {
@@ -5977,7 +6170,7 @@ var File_roster_store_v1_command_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x18roster/v1/incident.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"4\n" +
+	"\x1droster/store/v1/command.proto\x12\x0froster.store.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1aroster/v1/assignment.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/daemon.proto\x1a\x16roster/v1/doctor.proto\x1a\x15roster/v1/guard.proto\x1a\x16roster/v1/health.proto\x1a\x18roster/v1/incident.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x16roster/v1/reason.proto\x1a\x17roster/v1/rollout.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"4\n" +
 	"\x05Entry\x12+\n" +
 	"\x05items\x18\x01 \x03(\v2\x15.roster.store.v1.ItemR\x05items\":\n" +
 	"\x04Item\x12\x1a\n" +
@@ -5998,7 +6191,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xeb\x1e\n" +
+	"generation\"\xb7 \n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -6055,7 +6248,11 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x13revoke_certificates\x18< \x01(\v2#.roster.store.v1.RevokeCertificatesH\x00R\x12revokeCertificates\x12`\n" +
 	"\x17note_authority_exported\x18. \x01(\v2&.roster.store.v1.NoteAuthorityExportedH\x00R\x15noteAuthorityExported\x12>\n" +
 	"\vnote_access\x18= \x01(\v2\x1b.roster.store.v1.NoteAccessH\x00R\n" +
-	"noteAccess\x12;\n" +
+	"noteAccess\x12A\n" +
+	"\faccept_items\x18> \x01(\v2\x1c.roster.store.v1.AcceptItemsH\x00R\vacceptItems\x12G\n" +
+	"\x0ewithdraw_items\x18? \x01(\v2\x1e.roster.store.v1.WithdrawItemsH\x00R\rwithdrawItems\x12>\n" +
+	"\vnote_backup\x18@ \x01(\v2\x1b.roster.store.v1.NoteBackupH\x00R\n" +
+	"noteBackup\x12;\n" +
 	"\n" +
 	"move_queue\x18F \x01(\v2\x1a.roster.store.v1.MoveQueueH\x00R\tmoveQueue\x12J\n" +
 	"\x0freport_renderer\x18G \x01(\v2\x1f.roster.store.v1.ReportRendererH\x00R\x0ereportRenderer\x12J\n" +
@@ -6297,7 +6494,15 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"NoteAccess\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x18\n" +
-	"\asubject\x18\x03 \x01(\tR\asubject\"\x9a\x01\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\"F\n" +
+	"\vAcceptItems\x127\n" +
+	"\vacceptances\x18\x01 \x03(\v2\x15.roster.v1.AcceptanceR\vacceptances\"%\n" +
+	"\rWithdrawItems\x12\x14\n" +
+	"\x05items\x18\x01 \x03(\tR\x05items\"Q\n" +
+	"\n" +
+	"NoteBackup\x12)\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x15.roster.v1.BackupKindR\x04kind\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\"\x9a\x01\n" +
 	"\n" +
 	"RemoveNode\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
@@ -6461,7 +6666,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -6509,77 +6714,82 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*SettleCanary)(nil),           // 43: roster.store.v1.SettleCanary
 	(*RevokeCertificates)(nil),     // 44: roster.store.v1.RevokeCertificates
 	(*NoteAccess)(nil),             // 45: roster.store.v1.NoteAccess
-	(*RemoveNode)(nil),             // 46: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 47: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 48: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 49: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 50: roster.store.v1.Refusal
-	(*Result)(nil),                 // 51: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 52: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 53: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 54: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 55: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 56: roster.store.v1.Authorities
-	(*Authority)(nil),              // 57: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 58: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 59: roster.store.v1.Token
-	(*CreateToken)(nil),            // 60: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 61: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 62: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 63: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 64: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 65: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 66: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 67: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 68: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 69: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 70: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 71: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 72: roster.store.v1.AbortMaintenance
-	(*PutUserTable)(nil),           // 73: roster.store.v1.PutUserTable
-	(*ConfirmFenced)(nil),          // 74: roster.store.v1.ConfirmFenced
-	nil,                            // 75: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 76: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 77: google.protobuf.Timestamp
-	(*v1.UnusableServers)(nil),     // 78: roster.v1.UnusableServers
-	(*v1.BalancerRisk)(nil),        // 79: roster.v1.BalancerRisk
-	(*v1.BalancerPort)(nil),        // 80: roster.v1.BalancerPort
-	(v1.PortState)(0),              // 81: roster.v1.PortState
-	(*v1.Unproven)(nil),            // 82: roster.v1.Unproven
-	(*v1.VerifyRound)(nil),         // 83: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 84: google.protobuf.Duration
-	(*v1.VerifyMailbox)(nil),       // 85: roster.v1.VerifyMailbox
-	(*v1.Incident)(nil),            // 86: roster.v1.Incident
-	(*v1.Reason)(nil),              // 87: roster.v1.Reason
-	(*v1.PoolSize)(nil),            // 88: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 89: roster.v1.Cluster
-	(*v1.Member)(nil),              // 90: roster.v1.Member
-	(*v1.Topology)(nil),            // 91: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 92: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 93: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 94: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 95: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 96: roster.v1.SafeMode
-	(v1.NodeState)(0),              // 97: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 98: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 99: roster.v1.Approval
-	(*v1.Pause)(nil),               // 100: roster.v1.Pause
-	(*v1.Slot)(nil),                // 101: roster.v1.Slot
-	(*v1.Canary)(nil),              // 102: roster.v1.Canary
-	(*v1.Move)(nil),                // 103: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 104: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 105: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 106: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 107: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 108: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 109: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 110: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 111: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 112: roster.v1.LabelValues
+	(*AcceptItems)(nil),            // 46: roster.store.v1.AcceptItems
+	(*WithdrawItems)(nil),          // 47: roster.store.v1.WithdrawItems
+	(*NoteBackup)(nil),             // 48: roster.store.v1.NoteBackup
+	(*RemoveNode)(nil),             // 49: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 50: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 51: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 52: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 53: roster.store.v1.Refusal
+	(*Result)(nil),                 // 54: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 55: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 56: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 57: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 58: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 59: roster.store.v1.Authorities
+	(*Authority)(nil),              // 60: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 61: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 62: roster.store.v1.Token
+	(*CreateToken)(nil),            // 63: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 64: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 65: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 66: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 67: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 68: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 69: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 70: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 71: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 72: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 73: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 74: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 75: roster.store.v1.AbortMaintenance
+	(*PutUserTable)(nil),           // 76: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 77: roster.store.v1.ConfirmFenced
+	nil,                            // 78: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 79: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 80: google.protobuf.Timestamp
+	(*v1.UnusableServers)(nil),     // 81: roster.v1.UnusableServers
+	(*v1.BalancerRisk)(nil),        // 82: roster.v1.BalancerRisk
+	(*v1.BalancerPort)(nil),        // 83: roster.v1.BalancerPort
+	(v1.PortState)(0),              // 84: roster.v1.PortState
+	(*v1.Unproven)(nil),            // 85: roster.v1.Unproven
+	(*v1.VerifyRound)(nil),         // 86: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 87: google.protobuf.Duration
+	(*v1.VerifyMailbox)(nil),       // 88: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 89: roster.v1.Incident
+	(*v1.Reason)(nil),              // 90: roster.v1.Reason
+	(*v1.PoolSize)(nil),            // 91: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 92: roster.v1.Cluster
+	(*v1.Member)(nil),              // 93: roster.v1.Member
+	(*v1.Topology)(nil),            // 94: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 95: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 96: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 97: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 98: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 99: roster.v1.SafeMode
+	(v1.NodeState)(0),              // 100: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 101: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 102: roster.v1.Approval
+	(*v1.Pause)(nil),               // 103: roster.v1.Pause
+	(*v1.Slot)(nil),                // 104: roster.v1.Slot
+	(*v1.Canary)(nil),              // 105: roster.v1.Canary
+	(*v1.Acceptance)(nil),          // 106: roster.v1.Acceptance
+	(v1.BackupKind)(0),             // 107: roster.v1.BackupKind
+	(*v1.Move)(nil),                // 108: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 109: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 110: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 111: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 112: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 113: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 114: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 115: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 116: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 117: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	77,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	80,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
 	15,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
@@ -6591,8 +6801,8 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	22,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
 	25,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
 	26,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	46,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	47,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	49,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	50,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
 	27,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
 	28,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
 	29,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
@@ -6610,116 +6820,121 @@ var file_roster_store_v1_command_proto_depIdxs = []int32{
 	17,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
 	30,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
 	14,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	66,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	67,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	68,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	70,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	71,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	72,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	58,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	60,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	61,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	62,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	63,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	64,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	69,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	70,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	71,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	73,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	74,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	75,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	61,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	63,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	64,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	65,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	66,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	67,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
 	44,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	65,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	68,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
 	45,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	31,  // 47: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
-	6,   // 48: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
-	9,   // 49: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
-	5,   // 50: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	73,  // 51: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
-	74,  // 52: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
-	10,  // 53: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
-	13,  // 54: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
-	11,  // 55: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
-	12,  // 56: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
-	7,   // 57: roster.store.v1.Command.note_balancer:type_name -> roster.store.v1.NoteBalancer
-	8,   // 58: roster.store.v1.Command.set_unproven:type_name -> roster.store.v1.SetUnproven
-	78,  // 59: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	79,  // 60: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
-	80,  // 61: roster.store.v1.ReportRenderer.ports:type_name -> roster.v1.BalancerPort
-	78,  // 62: roster.store.v1.ReportRenderer.disabled:type_name -> roster.v1.UnusableServers
-	77,  // 63: roster.store.v1.NoteBalancer.report_time:type_name -> google.protobuf.Timestamp
-	81,  // 64: roster.store.v1.NoteBalancer.tested:type_name -> roster.v1.PortState
-	82,  // 65: roster.store.v1.SetUnproven.unproven:type_name -> roster.v1.Unproven
-	83,  // 66: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	84,  // 67: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	84,  // 68: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	85,  // 69: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	86,  // 70: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	87,  // 71: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
-	88,  // 72: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	89,  // 73: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	90,  // 74: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	91,  // 75: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	92,  // 76: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	93,  // 77: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	94,  // 78: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	95,  // 79: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	24,  // 80: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	23,  // 81: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	96,  // 82: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	87,  // 83: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	97,  // 84: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	87,  // 85: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	75,  // 86: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	77,  // 87: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	84,  // 88: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	98,  // 89: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	84,  // 90: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	77,  // 91: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	84,  // 92: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	99,  // 93: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	87,  // 94: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	87,  // 95: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	100, // 96: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	101, // 97: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	102, // 98: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	77,  // 99: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	87,  // 100: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	48,  // 101: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	49,  // 102: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	53,  // 103: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	49,  // 104: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	103, // 105: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	97,  // 106: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	87,  // 107: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	50,  // 108: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	52,  // 109: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	87,  // 110: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	76,  // 111: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	51,  // 112: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	77,  // 113: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	57,  // 114: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	84,  // 115: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	77,  // 116: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	56,  // 117: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	104, // 118: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	59,  // 119: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	84,  // 120: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	105, // 121: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	87,  // 122: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	106, // 123: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	107, // 124: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	108, // 125: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	109, // 126: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	109, // 127: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	77,  // 128: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	77,  // 129: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	87,  // 130: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	87,  // 131: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	69,  // 132: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	31,  // 133: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	110, // 134: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	111, // 135: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	112, // 136: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	137, // [137:137] is the sub-list for method output_type
-	137, // [137:137] is the sub-list for method input_type
-	137, // [137:137] is the sub-list for extension type_name
-	137, // [137:137] is the sub-list for extension extendee
-	0,   // [0:137] is the sub-list for field type_name
+	46,  // 47: roster.store.v1.Command.accept_items:type_name -> roster.store.v1.AcceptItems
+	47,  // 48: roster.store.v1.Command.withdraw_items:type_name -> roster.store.v1.WithdrawItems
+	48,  // 49: roster.store.v1.Command.note_backup:type_name -> roster.store.v1.NoteBackup
+	31,  // 50: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	6,   // 51: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
+	9,   // 52: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
+	5,   // 53: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
+	76,  // 54: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	77,  // 55: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	10,  // 56: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
+	13,  // 57: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
+	11,  // 58: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
+	12,  // 59: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
+	7,   // 60: roster.store.v1.Command.note_balancer:type_name -> roster.store.v1.NoteBalancer
+	8,   // 61: roster.store.v1.Command.set_unproven:type_name -> roster.store.v1.SetUnproven
+	81,  // 62: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
+	82,  // 63: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
+	83,  // 64: roster.store.v1.ReportRenderer.ports:type_name -> roster.v1.BalancerPort
+	81,  // 65: roster.store.v1.ReportRenderer.disabled:type_name -> roster.v1.UnusableServers
+	80,  // 66: roster.store.v1.NoteBalancer.report_time:type_name -> google.protobuf.Timestamp
+	84,  // 67: roster.store.v1.NoteBalancer.tested:type_name -> roster.v1.PortState
+	85,  // 68: roster.store.v1.SetUnproven.unproven:type_name -> roster.v1.Unproven
+	86,  // 69: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	87,  // 70: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	87,  // 71: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	88,  // 72: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	89,  // 73: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	90,  // 74: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
+	91,  // 75: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	92,  // 76: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	93,  // 77: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	94,  // 78: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	95,  // 79: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	96,  // 80: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	97,  // 81: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	98,  // 82: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	24,  // 83: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	23,  // 84: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	99,  // 85: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	90,  // 86: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	100, // 87: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	90,  // 88: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	78,  // 89: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	80,  // 90: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	87,  // 91: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	101, // 92: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	87,  // 93: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	80,  // 94: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	87,  // 95: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	102, // 96: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	90,  // 97: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	90,  // 98: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	103, // 99: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	104, // 100: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	105, // 101: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	80,  // 102: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	90,  // 103: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	106, // 104: roster.store.v1.AcceptItems.acceptances:type_name -> roster.v1.Acceptance
+	107, // 105: roster.store.v1.NoteBackup.kind:type_name -> roster.v1.BackupKind
+	51,  // 106: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	52,  // 107: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	56,  // 108: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	52,  // 109: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	108, // 110: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	100, // 111: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	90,  // 112: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	53,  // 113: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	55,  // 114: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	90,  // 115: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	79,  // 116: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	54,  // 117: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	80,  // 118: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	60,  // 119: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	87,  // 120: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	80,  // 121: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	59,  // 122: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	109, // 123: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	62,  // 124: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	87,  // 125: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	110, // 126: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	90,  // 127: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	111, // 128: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	112, // 129: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	113, // 130: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	114, // 131: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	114, // 132: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	80,  // 133: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	80,  // 134: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	90,  // 135: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	90,  // 136: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	72,  // 137: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	31,  // 138: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	115, // 139: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	116, // 140: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	117, // 141: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	142, // [142:142] is the sub-list for method output_type
+	142, // [142:142] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -6771,6 +6986,9 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_RevokeCertificates)(nil),
 		(*Command_NoteAuthorityExported)(nil),
 		(*Command_NoteAccess)(nil),
+		(*Command_AcceptItems)(nil),
+		(*Command_WithdrawItems)(nil),
+		(*Command_NoteBackup)(nil),
 		(*Command_MoveQueue)(nil),
 		(*Command_ReportRenderer)(nil),
 		(*Command_ForgetRenderer)(nil),
@@ -6792,14 +7010,14 @@ func file_roster_store_v1_command_proto_init() {
 	file_roster_store_v1_command_proto_msgTypes[29].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[30].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[32].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[46].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[49].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   77,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

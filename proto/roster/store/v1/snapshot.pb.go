@@ -265,6 +265,8 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Revocation
 	//	*SnapshotRecord_Renderer
 	//	*SnapshotRecord_Verifier
+	//	*SnapshotRecord_Acceptance
+	//	*SnapshotRecord_Backup
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -523,6 +525,24 @@ func (x *SnapshotRecord) GetVerifier() *v1.Verifier {
 	return nil
 }
 
+func (x *SnapshotRecord) GetAcceptance() *v1.Acceptance {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Acceptance); ok {
+			return x.Acceptance
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetBackup() *Backup {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_Backup); ok {
+			return x.Backup
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Record interface {
 	isSnapshotRecord_Record()
 }
@@ -624,6 +644,14 @@ type SnapshotRecord_Verifier struct {
 	Verifier *v1.Verifier `protobuf:"bytes,62,opt,name=verifier,proto3,oneof"`
 }
 
+type SnapshotRecord_Acceptance struct {
+	Acceptance *v1.Acceptance `protobuf:"bytes,63,opt,name=acceptance,proto3,oneof"`
+}
+
+type SnapshotRecord_Backup struct {
+	Backup *Backup `protobuf:"bytes,64,opt,name=backup,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Header) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Cluster) isSnapshotRecord_Record() {}
@@ -672,6 +700,89 @@ func (*SnapshotRecord_Renderer) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Verifier) isSnapshotRecord_Record() {}
 
+func (*SnapshotRecord_Acceptance) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_Backup) isSnapshotRecord_Record() {}
+
+// Backup is the newest file of one kind that a host without a member has stored.
+type Backup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  v1.BackupKind          `protobuf:"varint,1,opt,name=kind,proto3,enum=roster.v1.BackupKind" json:"kind,omitempty"`
+	// The IP address of that host.
+	Address string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Time    *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// The cluster's epoch and Raft index at that time.
+	Epoch         uint64 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Index         uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backup) Reset() {
+	*x = Backup{}
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backup) ProtoMessage() {}
+
+func (x *Backup) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backup.ProtoReflect.Descriptor instead.
+func (*Backup) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Backup) GetKind() v1.BackupKind {
+	if x != nil {
+		return x.Kind
+	}
+	return v1.BackupKind(0)
+}
+
+func (x *Backup) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Backup) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *Backup) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Backup) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // SnapshotTrailer is the end of a snapshot.
 type SnapshotTrailer struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -684,7 +795,7 @@ type SnapshotTrailer struct {
 
 func (x *SnapshotTrailer) Reset() {
 	*x = SnapshotTrailer{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -696,7 +807,7 @@ func (x *SnapshotTrailer) String() string {
 func (*SnapshotTrailer) ProtoMessage() {}
 
 func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -709,7 +820,7 @@ func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTrailer.ProtoReflect.Descriptor instead.
 func (*SnapshotTrailer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SnapshotTrailer) GetRecords() uint64 {
@@ -752,7 +863,7 @@ type SnapshotSummary struct {
 
 func (x *SnapshotSummary) Reset() {
 	*x = SnapshotSummary{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -764,7 +875,7 @@ func (x *SnapshotSummary) String() string {
 func (*SnapshotSummary) ProtoMessage() {}
 
 func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -777,7 +888,7 @@ func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotSummary.ProtoReflect.Descriptor instead.
 func (*SnapshotSummary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SnapshotSummary) GetSizeBytes() uint64 {
@@ -875,7 +986,7 @@ var File_roster_store_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"\x80\x04\n" +
+	"\x1eroster/store/v1/snapshot.proto\x12\x0froster.store.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1droster/store/v1/command.proto\x1a\x19roster/v1/authority.proto\x1a\x17roster/v1/backend.proto\x1a\x17roster/v1/cluster.proto\x1a\x16roster/v1/doctor.proto\x1a\x15roster/v1/event.proto\x1a\x15roster/v1/guard.proto\x1a\x1broster/v1/maintenance.proto\x1a\x14roster/v1/node.proto\x1a\x14roster/v1/plan.proto\x1a\x1aroster/v1/revocation.proto\x1a\x15roster/v1/scale.proto\x1a\x18roster/v1/topology.proto\x1a\x1aroster/v1/user_group.proto\x1a\x16roster/v1/verify.proto\"\x80\x04\n" +
 	"\x0eSnapshotHeader\x12\x14\n" +
 	"\x05magic\x18\x01 \x01(\tR\x05magic\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\rR\x06schema\x12\x14\n" +
@@ -899,8 +1010,7 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xe6\n" +
-	"\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xd2\v\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -929,8 +1039,18 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"revocation\x18< \x01(\v2\x15.roster.v1.RevocationH\x00R\n" +
 	"revocation\x121\n" +
 	"\brenderer\x18= \x01(\v2\x13.roster.v1.RendererH\x00R\brenderer\x121\n" +
-	"\bverifier\x18> \x01(\v2\x13.roster.v1.VerifierH\x00R\bverifierB\b\n" +
-	"\x06record\"C\n" +
+	"\bverifier\x18> \x01(\v2\x13.roster.v1.VerifierH\x00R\bverifier\x127\n" +
+	"\n" +
+	"acceptance\x18? \x01(\v2\x15.roster.v1.AcceptanceH\x00R\n" +
+	"acceptance\x121\n" +
+	"\x06backup\x18@ \x01(\v2\x17.roster.store.v1.BackupH\x00R\x06backupB\b\n" +
+	"\x06record\"\xa9\x01\n" +
+	"\x06Backup\x12)\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x15.roster.v1.BackupKindR\x04kind\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12.\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12\x14\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\"C\n" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x16\n" +
 	"\x06crc32c\x18\x02 \x01(\aR\x06crc32c\"\xc7\x03\n" +
@@ -964,75 +1084,82 @@ func file_roster_store_v1_snapshot_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_snapshot_proto_rawDescData
 }
 
-var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*SnapshotHeader)(nil),         // 0: roster.store.v1.SnapshotHeader
 	(*FormerPlace)(nil),            // 1: roster.store.v1.FormerPlace
 	(*SnapshotRecord)(nil),         // 2: roster.store.v1.SnapshotRecord
-	(*SnapshotTrailer)(nil),        // 3: roster.store.v1.SnapshotTrailer
-	(*SnapshotSummary)(nil),        // 4: roster.store.v1.SnapshotSummary
-	nil,                            // 5: roster.store.v1.SnapshotHeader.EvictedEntry
-	(*v1.Cluster)(nil),             // 6: roster.v1.Cluster
-	(*v1.Member)(nil),              // 7: roster.v1.Member
-	(*v1.TopologyRevision)(nil),    // 8: roster.v1.TopologyRevision
-	(*v1.Node)(nil),                // 9: roster.v1.Node
-	(*RemovedNode)(nil),            // 10: roster.store.v1.RemovedNode
-	(*FloorInForce)(nil),           // 11: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 12: roster.store.v1.RequestRecord
-	(*v1.Event)(nil),               // 13: roster.v1.Event
-	(*v1.Freeze)(nil),              // 14: roster.v1.Freeze
-	(*v1.SafeMode)(nil),            // 15: roster.v1.SafeMode
-	(*v1.SafeModeOverride)(nil),    // 16: roster.v1.SafeModeOverride
-	(*v1.Approval)(nil),            // 17: roster.v1.Approval
-	(*RolloutOrder)(nil),           // 18: roster.store.v1.RolloutOrder
-	(*v1.PoolSize)(nil),            // 19: roster.v1.PoolSize
-	(*v1.Maintenance)(nil),         // 20: roster.v1.Maintenance
-	(*v1.UserTable)(nil),           // 21: roster.v1.UserTable
-	(*Authorities)(nil),            // 22: roster.store.v1.Authorities
-	(*Token)(nil),                  // 23: roster.store.v1.Token
-	(*v1.ExpiringCertificate)(nil), // 24: roster.v1.ExpiringCertificate
-	(*v1.Revocation)(nil),          // 25: roster.v1.Revocation
-	(*v1.Renderer)(nil),            // 26: roster.v1.Renderer
-	(*v1.Verifier)(nil),            // 27: roster.v1.Verifier
-	(*timestamppb.Timestamp)(nil),  // 28: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 29: roster.v1.StatusTopology
+	(*Backup)(nil),                 // 3: roster.store.v1.Backup
+	(*SnapshotTrailer)(nil),        // 4: roster.store.v1.SnapshotTrailer
+	(*SnapshotSummary)(nil),        // 5: roster.store.v1.SnapshotSummary
+	nil,                            // 6: roster.store.v1.SnapshotHeader.EvictedEntry
+	(*v1.Cluster)(nil),             // 7: roster.v1.Cluster
+	(*v1.Member)(nil),              // 8: roster.v1.Member
+	(*v1.TopologyRevision)(nil),    // 9: roster.v1.TopologyRevision
+	(*v1.Node)(nil),                // 10: roster.v1.Node
+	(*RemovedNode)(nil),            // 11: roster.store.v1.RemovedNode
+	(*FloorInForce)(nil),           // 12: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 13: roster.store.v1.RequestRecord
+	(*v1.Event)(nil),               // 14: roster.v1.Event
+	(*v1.Freeze)(nil),              // 15: roster.v1.Freeze
+	(*v1.SafeMode)(nil),            // 16: roster.v1.SafeMode
+	(*v1.SafeModeOverride)(nil),    // 17: roster.v1.SafeModeOverride
+	(*v1.Approval)(nil),            // 18: roster.v1.Approval
+	(*RolloutOrder)(nil),           // 19: roster.store.v1.RolloutOrder
+	(*v1.PoolSize)(nil),            // 20: roster.v1.PoolSize
+	(*v1.Maintenance)(nil),         // 21: roster.v1.Maintenance
+	(*v1.UserTable)(nil),           // 22: roster.v1.UserTable
+	(*Authorities)(nil),            // 23: roster.store.v1.Authorities
+	(*Token)(nil),                  // 24: roster.store.v1.Token
+	(*v1.ExpiringCertificate)(nil), // 25: roster.v1.ExpiringCertificate
+	(*v1.Revocation)(nil),          // 26: roster.v1.Revocation
+	(*v1.Renderer)(nil),            // 27: roster.v1.Renderer
+	(*v1.Verifier)(nil),            // 28: roster.v1.Verifier
+	(*v1.Acceptance)(nil),          // 29: roster.v1.Acceptance
+	(v1.BackupKind)(0),             // 30: roster.v1.BackupKind
+	(*timestamppb.Timestamp)(nil),  // 31: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 32: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
-	5,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
+	6,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
 	1,  // 1: roster.store.v1.SnapshotHeader.former_places:type_name -> roster.store.v1.FormerPlace
 	0,  // 2: roster.store.v1.SnapshotRecord.header:type_name -> roster.store.v1.SnapshotHeader
-	6,  // 3: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
-	7,  // 4: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
-	8,  // 5: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
-	9,  // 6: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
-	10, // 7: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
-	11, // 8: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
-	12, // 9: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
-	13, // 10: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
-	3,  // 11: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
-	14, // 12: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
-	15, // 13: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
-	16, // 14: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
-	17, // 15: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
-	18, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
-	19, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
-	20, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
-	21, // 19: roster.store.v1.SnapshotRecord.user_table:type_name -> roster.v1.UserTable
-	22, // 20: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
-	23, // 21: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
-	24, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
-	25, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	26, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
-	27, // 25: roster.store.v1.SnapshotRecord.verifier:type_name -> roster.v1.Verifier
-	6,  // 26: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	28, // 27: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	7,  // 28: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	29, // 29: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	7,  // 3: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
+	8,  // 4: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
+	9,  // 5: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
+	10, // 6: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
+	11, // 7: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
+	12, // 8: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
+	13, // 9: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
+	14, // 10: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
+	4,  // 11: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
+	15, // 12: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
+	16, // 13: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
+	17, // 14: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
+	18, // 15: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
+	19, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
+	20, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
+	21, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
+	22, // 19: roster.store.v1.SnapshotRecord.user_table:type_name -> roster.v1.UserTable
+	23, // 20: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
+	24, // 21: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
+	25, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
+	26, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
+	27, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
+	28, // 25: roster.store.v1.SnapshotRecord.verifier:type_name -> roster.v1.Verifier
+	29, // 26: roster.store.v1.SnapshotRecord.acceptance:type_name -> roster.v1.Acceptance
+	3,  // 27: roster.store.v1.SnapshotRecord.backup:type_name -> roster.store.v1.Backup
+	30, // 28: roster.store.v1.Backup.kind:type_name -> roster.v1.BackupKind
+	31, // 29: roster.store.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	7,  // 30: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	31, // 31: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	8,  // 32: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	32, // 33: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -1066,6 +1193,8 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_Revocation)(nil),
 		(*SnapshotRecord_Renderer)(nil),
 		(*SnapshotRecord_Verifier)(nil),
+		(*SnapshotRecord_Acceptance)(nil),
+		(*SnapshotRecord_Backup)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1073,7 +1202,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_snapshot_proto_rawDesc), len(file_roster_store_v1_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
