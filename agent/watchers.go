@@ -10,6 +10,7 @@ import (
 	"roster/agent/watch/queue"
 	"roster/agent/watch/secretfiles"
 	"roster/agent/watch/sender"
+	"roster/agent/watch/timeouts"
 	"roster/agent/watch/trusted"
 	"roster/agent/watch/users"
 	"roster/agent/watch/versions"
@@ -24,6 +25,7 @@ var watchers = []watch.Kind{
 	mailcert.Kind,
 	sender.Kind,
 	trusted.Kind,
+	timeouts.Kind,
 	users.Kind,
 	secretfiles.Kind,
 }
