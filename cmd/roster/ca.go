@@ -73,6 +73,7 @@ from the variable ROSTER_PASSPHRASE.`,
 				return err
 			}
 			sh.printLine("%s was written. Keep it apart from the snapshots, and remember the passphrase.", path)
+			sh.noteUncounted(confirmBackup(ctx, sh, link, v1.BackupKind_BACKUP_KIND_RECOVERY_FILE))
 			return sh.printData(&filev1.WrittenFiles{Files: []string{path}})
 		}),
 	}

@@ -18,7 +18,7 @@ var tasks = []struct {
 	commands []string
 }{
 	{"See what happens, and why", []string{"top", "event", "incident", "explain", "assignment"}},
-	{"Test mail, or simulate a failure", []string{"verify", "survive", "simulate"}},
+	{"Test the setup, mail, or a failure", []string{"doctor", "verify", "survive", "simulate"}},
 	{"Work on hosts", []string{"maintenance", "queue"}},
 	{"Pause or approve changes", []string{"rollout", "plan", "freeze", "unfreeze", "safe-mode"}},
 	{"Set up balancers and DNS", []string{"endpoint"}},

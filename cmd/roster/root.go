@@ -26,7 +26,7 @@ Exit codes:
     0  success
     1  error, refusal, wrong usage, or no member was reached
     2  with --detailed-exitcode: there are changes, or "roster survive" found a problem;
-       for "roster node ok-to-stop": the answer is no
+       for "roster node ok-to-stop": the answer is no; for "roster doctor": an item is open
     3  the time limit passed
     4  the members have no leader
     5  --wait ended early, because an operator must do something first
@@ -37,7 +37,7 @@ Exit codes:
 With -o json, an error is one JSON object in the last line of standard error. It has the keys
 code, reason, message and args.`,
 		newStatus(sh), newTop(sh), newTopology(sh), newNode(sh), newQueue(sh), newAssignment(sh), newEndpoint(sh), newEvent(sh), newMember(sh),
-		newIncident(sh), newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newVerify(sh), newExplain(sh),
+		newIncident(sh), newRollout(sh), newMaintenance(sh), newSimulate(sh), newSurvive(sh), newDoctor(sh), newVerify(sh), newExplain(sh),
 		newPlan(sh), newFreeze(sh), newUnfreeze(sh), newSafeMode(sh),
 		newUI(sh), newDebug(sh), newDev(sh), newServer(sh),
 		newAgent(sh), newInit(sh), newJoin(sh), newToken(sh), newCA(sh), newCerts(sh), newUser(sh), newContext(sh), newVersion(sh), newMan(),

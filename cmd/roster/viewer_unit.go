@@ -54,11 +54,13 @@ func shortHostName() string {
 
 // checkFlags returns an error if saveFlags cannot quote a flag.
 func (u viewerUnit) checkFlags(flags []string) error {
-	if i := slices.IndexFunc(flags, func(flag string) bool { return strings.ContainsAny(flag, "'\"\\$`\r\n") }); i >= 0 {
+	if i := slices.IndexFunc(flags, cannotQuote); i >= 0 {
 		return fmt.Errorf("%q cannot stand in %s", flags[i], u.envFile())
 	}
 	return nil
 }
+
+func cannotQuote(word string) bool { return strings.ContainsAny(word, "'\"\\$`\r\n") }
 
 func (u viewerUnit) saveFlags(flags []string) error {
 	text := fmt.Sprintf("ROSTER_%s_FLAGS=\"'%s'\"\n", strings.ToUpper(string(u)), strings.Join(flags, "' '"))

@@ -123,6 +123,7 @@ var guides = map[string]guide{
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
 	"Deferred":    deferring,
+	"Doctor":      doctoring(),
 	"Regions":     threeRegions(),
 	"Takeover":    takeover(),
 	"Containers":  inContainers(),
@@ -182,10 +183,10 @@ func stalwartGuide() guide {
 	g := guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}}.and(
 		installPackage, firstMember, moreMembers,
 		step{page: stalwart, section: "1.", then: (*site).storeNeedsALogin},
-		step{page: stalwart, section: "2."},
+		step{page: stalwart, section: "2.", then: (*site).forgetATimeout},
 		step{page: stalwart, section: "3."},
 		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
-		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...) }},
+		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...); s.closePostgreSQL() }},
 	)
 	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
 		s.open("993", "mail-1", "mail-2", "mail-3")

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"roster/integration/rig/platform"
 	"roster/integration/rig/require"
 	"roster/integration/rig/systemd"
+	"roster/proto/reasons"
 )
 
 // bootOffice boots a host with Roster's program, its unit for a verifier, and the mail servers' authority.
@@ -88,4 +90,33 @@ func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	office.Run("sh", "-c", stop)
 	p.CLI(strings.Fields(strings.Replace(forget, "NAME", "office", 1))...).OK(t)
 	p.Must(p.deliveringVerifiers(0))
+
+	fill := strings.NewReplacer("ADDRESS", probe, "FILE", "probe.password --name office --tls-ca root.pem")
+	commandFor := func(cause string) (command string) {
+		cluster.Until(t, platform.Bound, "the item has the cause "+cause, func() (err error) { command, err = p.verifierItem(cause); return err })
+		return "cd /etc/roster; " + fill.Replace(command)
+	}
+	office.Run("sh", "-c", "export ROSTER_TOKEN="+p.Token("viewer")+"; "+commandFor(reasons.VerifierMissing))
+	commandFor("")
+}
+
+// verifierItem returns the command of doctor's item verifier, or an error unless it has that cause. Empty: none.
+func (p *fixture) verifierItem(cause string) (string, error) {
+	var list struct {
+		Items []struct {
+			Name, Command string
+			Causes        []struct{ Code string }
+		}
+	}
+	p.Must(json.Unmarshal([]byte(p.CLI("doctor", "-o", "json").Stdout), &list))
+	for _, item := range list.Items {
+		has := ""
+		if len(item.Causes) > 0 {
+			has = item.Causes[0].Code
+		}
+		if item.Name == "verifier" && has == cause {
+			return item.Command, nil
+		}
+	}
+	return "", fmt.Errorf("the checklist is %+v", list.Items)
 }

@@ -27,13 +27,12 @@ func TestARestoredClusterOnANewHostKeepsItsAuthority(t *testing.T) {
 	shown := slices.DeleteFunc(manual.Read(t, "../..", "docs/operate/members.md").Examples(), func(e manual.Example) bool {
 		return !strings.Contains(e.Commands, "mail.recovery")
 	})
-	result := cluster.RunWith(t, passphrase, "ca", "export", recovery, "--member", c.Members[0].Address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key).OK(t)
-	shown[0].Check(t, result.Stdout)
+	cluster.RunWith(t, passphrase, "ca", "export", recovery, "--member", c.Members[0].Address, "--ca", admin.CA, "--cert", admin.Cert, "--key", admin.Key).OK(t)
 	c.Members[0].Kill()
 
 	restored := c.NewMember("restored", nil)
-	result = cluster.RunWith(t, passphrase, append([]string{"member", "restore", "--from", snapshot, "--recovery-file", recovery}, restored.Place()...)...).OK(t)
-	shown[1].Check(t, result.Stdout)
+	result := cluster.RunWith(t, passphrase, append([]string{"member", "restore", "--from", snapshot, "--recovery-file", recovery}, restored.Place()...)...).OK(t)
+	shown[0].Check(t, result.Stdout)
 	restored.Start()
 	c.Members = []*cluster.Member{restored}
 	cluster.Until(t, bound, "a user's older certificate is refused", func() error {

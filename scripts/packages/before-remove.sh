@@ -19,6 +19,8 @@ systemctl disable --now roster-server.service roster-agent.service roster-render
 set +e # nothing below may prevent the removal
 systemctl stop 'roster-renew@*.service'
 systemctl disable roster-renew@.service
+systemctl disable --now roster-backup.timer
+systemctl stop roster-backup.service
 
 # No agent will restart a daemon, so its unit must, also if `roster agent give-back` fails below.
 rm -f /etc/systemd/system/*.service.d/zz-roster-taken-over.conf

@@ -18,6 +18,7 @@ suggests: [nftables]
 contents:
   - {src: "${BUILD}/roster-${ARCH}", expand: true, dst: /usr/bin/roster, file_info: {mode: 0755}}
   - {src: scripts/packages/units/*.service, dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
+  - {src: scripts/packages/units/roster-backup.timer, dst: /usr/lib/systemd/system/roster-backup.timer, file_info: {mode: 0644}}
   - {src: scripts/packages/units/roster-agent.service.d/observe.conf, dst: /usr/lib/systemd/system/roster-agent.service.d/observe.conf, file_info: {mode: 0644}}
   - {src: scripts/packages/modprobe.conf, dst: /usr/lib/modprobe.d/roster.conf, file_info: {mode: 0644}}
   - {dst: /etc/systemd/system/roster-agent.service.d, type: dir, file_info: {mode: 0755}}

@@ -36,11 +36,17 @@ func Status(look Look, s *v1.Status, all bool) string {
 	spares(&rest, look, s.GetSpares(), all)
 	balancers(&rest, look, s.GetBalancers())
 	lastDeliveries(&rest, look, s)
+	checklist := openItemsLine(look, s)
 	if !all {
-		fmt.Fprintf(&rest, "%s: `roster status --all`\n", hostCounts(s))
-		room := cmp.Or(look.Lines, usualLines) - 1 - look.height(head.String()+rest.String())
-		return head.String() + Findings(look, s, room) + rest.String()
+		last := hostCounts(s) + ": `roster status --all`\n"
+		room := cmp.Or(look.Lines, usualLines) - 1 - look.height(head.String()+rest.String()+last)
+		findings := Findings(look, s, room)
+		if look.height(findings+checklist) > max(room, 0) && findings != "" { // a fault matters more
+			checklist = ""
+		}
+		return head.String() + findings + rest.String() + checklist + last
 	}
+	rest.WriteString(checklist)
 	fmt.Fprintln(&rest, hostCounts(s))
 	statusNodes(&rest, look, s)
 	statusEndpoints(&rest, s)

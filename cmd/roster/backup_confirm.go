@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"slices"
+
+	"roster/cmd/internal/connect"
+	"roster/cmd/internal/exit"
+	"roster/internal/thishost"
+	v1 "roster/proto/roster/v1"
+)
+
+// errOnMember means that a file on this host would be lost together with a member.
+var errOnMember = errors.New("this host has a member")
+
+// confirmBackup tells the cluster that this host has stored a file. It returns errOnMember if that does not count.
+func confirmBackup(ctx context.Context, sh *shell, link *connect.Link, kind v1.BackupKind) error {
+	response, err := call(ctx, sh, v1.NewClusterServiceClient(link).GetStatus, &v1.GetStatusRequest{})
+	if err != nil {
+		return err
+	}
+	if hostHasMember(ctx, response.GetStatus()) {
+		return errOnMember
+	}
+	confirmed, err := call(ctx, sh, v1.NewDoctorServiceClient(link).ConfirmBackup, &v1.ConfirmBackupRequest{RequestId: link.RequestID(), Kind: kind})
+	if err == nil && !confirmed.GetCounts() {
+		return errOnMember
+	}
+	return err
+}
+
+// hostHasMember also finds a member that has another address than the one from which this host calls.
+func hostHasMember(ctx context.Context, s *v1.Status) bool {
+	own := thishost.Addresses()
+	isOwn := func(address netip.Addr) bool { return slices.Contains(own, address) }
+	return slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool {
+		host, _, _ := net.SplitHostPort(m.GetAddress())
+		addresses, _ := thishost.Resolve(ctx, host) // the member checks the caller's address too
+		return thishost.HasMember(s.GetClusterId(), m.GetAddress()) || slices.ContainsFunc(addresses, isOwn)
+	})
+}
+
+// noteUncounted says why a file that was written is no backup for `roster doctor`. err is that of confirmBackup.
+func (sh *shell) noteUncounted(err error) {
+	if err != nil {
+		sh.printProse("`roster doctor` does not count this file: %s.", exit.Sentence(err))
+	}
+}
