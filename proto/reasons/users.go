@@ -75,7 +75,7 @@ var userTexts = map[string]string{
 		`fix: reboot its host, and revoke its certificate if that does not help`,
 	PeerUnreached: `{{list .nodes}} cannot pass sessions to {{.peer}}, which is overloaded or behind a firewall; ` +
 		`fix: let the other nodes reach its peer ports, which begin at {{.address}}`,
-	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, so it does not see the real addresses of clients from there; fix: add {{.peer}} to login_trusted_networks, and reload Dovecot`,
+	PeerUntrusted: `Dovecot on {{list .nodes}} does not trust {{.peer}}, so it does not see the real addresses of clients from there; fix: reload Dovecot, and set login_trusted_networks only above Roster's include`,
 	FenceAssumed:  "this answer assumes that the agents have a `fence` command; without one, the users of a lost node stay offline until an operator acts",
 	FenceFailed:   "the `fence` command has failed{{with .details}} ({{join . \"; \"}}){{end}}",
 	FenceUntested: "the command that powers off {{list .nodes}} (`fence`) is untested; fix: add `fence_test` to the config of each agent",

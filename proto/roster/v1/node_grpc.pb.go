@@ -75,8 +75,8 @@ type NodeServiceClient interface {
 	// UndrainNode cancels a drain, even if it has finished.
 	UndrainNode(ctx context.Context, in *UndrainNodeRequest, opts ...grpc.CallOption) (*UndrainNodeResponse, error)
 	// ActivateNode lets an agent in observe mode start and stop services.
-	// FAILED_PRECONDITION: the node serves something without a slot, Roster would
-	// stop it, and allow_stop is not set.
+	// FAILED_PRECONDITION: Roster would stop a service although no pool takes the node,
+	// or no other node serves that store, and allow_stop is not set.
 	ActivateNode(ctx context.Context, in *ActivateNodeRequest, opts ...grpc.CallOption) (*ActivateNodeResponse, error)
 	// DeactivateNode sets an activated agent back to observe mode.
 	DeactivateNode(ctx context.Context, in *DeactivateNodeRequest, opts ...grpc.CallOption) (*DeactivateNodeResponse, error)
@@ -307,8 +307,8 @@ type NodeServiceServer interface {
 	// UndrainNode cancels a drain, even if it has finished.
 	UndrainNode(context.Context, *UndrainNodeRequest) (*UndrainNodeResponse, error)
 	// ActivateNode lets an agent in observe mode start and stop services.
-	// FAILED_PRECONDITION: the node serves something without a slot, Roster would
-	// stop it, and allow_stop is not set.
+	// FAILED_PRECONDITION: Roster would stop a service although no pool takes the node,
+	// or no other node serves that store, and allow_stop is not set.
 	ActivateNode(context.Context, *ActivateNodeRequest) (*ActivateNodeResponse, error)
 	// DeactivateNode sets an activated agent back to observe mode.
 	DeactivateNode(context.Context, *DeactivateNodeRequest) (*DeactivateNodeResponse, error)

@@ -183,8 +183,8 @@ class NodeServiceServicer(object):
 
     def ActivateNode(self, request, context):
         """ActivateNode lets an agent in observe mode start and stop services.
-        FAILED_PRECONDITION: the node serves something without a slot, Roster would
-        stop it, and allow_stop is not set.
+        FAILED_PRECONDITION: Roster would stop a service although no pool takes the node,
+        or no other node serves that store, and allow_stop is not set.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -77,8 +77,8 @@ class NodeServiceStub:
         roster.v1.node_pb2.ActivateNodeRequest,
         roster.v1.node_pb2.ActivateNodeResponse]
     """ActivateNode lets an agent in observe mode start and stop services.
-    FAILED_PRECONDITION: the node serves something without a slot, Roster would
-    stop it, and allow_stop is not set.
+    FAILED_PRECONDITION: Roster would stop a service although no pool takes the node,
+    or no other node serves that store, and allow_stop is not set.
     """
 
     DeactivateNode: grpc.UnaryUnaryMultiCallable[
@@ -217,8 +217,8 @@ class NodeServiceServicer(metaclass=abc.ABCMeta):
         context: grpc.ServicerContext,
     ) -> roster.v1.node_pb2.ActivateNodeResponse:
         """ActivateNode lets an agent in observe mode start and stop services.
-        FAILED_PRECONDITION: the node serves something without a slot, Roster would
-        stop it, and allow_stop is not set.
+        FAILED_PRECONDITION: Roster would stop a service although no pool takes the node,
+        or no other node serves that store, and allow_stop is not set.
         """
         pass
 
