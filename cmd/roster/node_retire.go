@@ -2,11 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/follow"
 	"roster/cmd/internal/retire"
@@ -56,6 +59,10 @@ func (sh *shell) confirmRetirement(ctx context.Context, write *nodeWrite, host *
 	if err != nil {
 		return err
 	}
+	caller, _ := sh.connect.Files.Identity() // there may be no certificate
+	if err := checkCallerStays(caller, answer.GetMembers()); err != nil {
+		return err
+	}
 	for _, text := range reasons.Texts(answer.GetWarnings()) {
 		sh.printProse("Warning: %s.", text)
 	}
@@ -65,6 +72,17 @@ func (sh *shell) confirmRetirement(ctx context.Context, write *nodeWrite, host *
 	}
 	question := fmt.Sprintf("Drain %s, move its queued mail, and remove %s permanently?", host.Node, what)
 	return write.confirm(ctx, sh, question, "fix: add --yes to remove it without a question")
+}
+
+var errCallerLeaves = errors.New("root on this host would lose its rights with the member, before the node is removed\n" +
+	"  fix: run this command on the host of another member")
+
+// checkCallerStays returns an error if the caller could not finish the command after some members have left.
+func checkCallerStays(caller identity.Identity, leaving []string) error {
+	if member, isRoot := caller.RootsMember(); isRoot && slices.Contains(leaving, member) {
+		return errCallerLeaves
+	}
+	return nil
 }
 
 // finishRetirement does the steps that follow the order to drain. bound limits the wait for the empty node.
