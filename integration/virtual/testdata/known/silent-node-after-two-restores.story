@@ -1,4 +1,4 @@
-# Hosts die just after a restore, and one returns during a second restore. DNS names it before it serves.
+# Hosts die just after a restore, and one returns during a second restore. DNS names it while its port is closed.
 cluster imap smtp-inbound latency=20ms outside=yes round-trip=200 seed=1799530066168
 host mail-1 region=b store=a zone=b2
 host mail-2 region=b store=a zone=b1
@@ -18,7 +18,7 @@ host mail-7 region=a store=a zone=a1
 48s fail-unseen mail-4 for=45s how=by-work
 1m3s restore after=12s
 expect cause NODE_UNCONFIRMED
-breaks clients/never-worked/dns
+breaks clients/closed/dns
 -- t1 --
 name: t1
 pools:

@@ -2,7 +2,6 @@
 cluster imap seed=1
 host mail-1 region=a zone=a1 store=a
 host mail-2 region=a zone=a2 store=a
-host mail-3 region=a zone=a2 store=a
 1s kill-member m2 m3 for=80s
 5s lose-store mail-1 for=150s
 expect never leader from=8s until=80s
