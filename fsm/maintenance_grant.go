@@ -125,7 +125,8 @@ func (d *draft) stopWith(c *storev1.AdvanceMaintenance, n *v1.Node) []string {
 func (d *draft) againstDrain(n *v1.Node, c *storev1.DrainNode) *storev1.Result {
 	m := d.maintenance
 	e := maintenance.Find(m, n.GetId())
-	mustStayDrained := !maintenance.InPlace(m) && e.GetFailure() == nil && (e.GetPhase() == maintenance.Draining || maintenance.Granted(e))
+	hasItsTurn := e.GetPhase() == maintenance.Draining || maintenance.Granted(e)
+	mustStayDrained := hasItsTurn && !maintenance.InPlace(m) && e.GetFailure() == nil
 	if !c.GetDrained() && mustStayDrained {
 		return refused(codeFailedPrecondition, reasons.MaintenanceHasNode, "node", n.GetId())
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // openPorts opens the ports for DNS and HTTP. For each that no flag names, it opens the one that the member
-// inherited when it joined. Nobody asked for that port on this host, so the member also runs without it.
+// inherited when it joined. If an inherited port cannot be opened, the member still starts.
 func (m *Member) openPorts() error {
 	if err := m.openDNS(m.cfg.DNS); err != nil {
 		return err

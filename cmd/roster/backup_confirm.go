@@ -43,7 +43,7 @@ func hostHasMember(ctx context.Context, s *v1.Status) bool {
 	})
 }
 
-// noteUncounted says why a file that was written is no backup for `roster doctor`. err is that of confirmBackup.
+// noteUncounted says why `roster doctor` does not count a saved file as a backup. err comes from confirmBackup.
 func (sh *shell) noteUncounted(err error) {
 	if err != nil {
 		sh.printProse("`roster doctor` does not count this file: %s.", exit.Sentence(err))

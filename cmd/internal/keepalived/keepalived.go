@@ -1,6 +1,6 @@
 // Package keepalived lets several balancers share the address that clients dial. It writes keepalived's config, and
-// tests before that whether the address is free. The file needs nothing of Roster, and is the same on each balancer
-// but for the interface. Begin reading at [Plan].
+// tests before that whether the address is free. The file needs nothing of Roster. Only the name of the
+// interface differs between balancers. Begin reading at [Plan].
 package keepalived
 
 import (

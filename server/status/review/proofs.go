@@ -62,7 +62,8 @@ func (p Proofs) Of(n *v1.Node) (all []*v1.Unproven) {
 // the service. If its agent cannot see those either, there is nothing to wait for.
 func (p Proofs) judge(n *v1.Node, u *v1.Unproven) (next *v1.Unproven, isProven bool) {
 	service, report := u.GetService(), node.Report(n, u.GetService())
-	if u.GetInPlace() && slices.Contains(p.reports.changing, n.GetId()) || health.ReportPredatesWork(n, service) {
+	isBeingChanged := u.GetInPlace() && slices.Contains(p.reports.changing, n.GetId())
+	if isBeingChanged || health.ReportPredatesWork(n, service) {
 		return u, false // only what follows the work counts
 	}
 	next = &v1.Unproven{Service: service, ChangeTime: u.GetChangeTime(), InPlace: u.GetInPlace()}

@@ -114,8 +114,8 @@ func (w *ExpiryWatcher) Issued(ctx context.Context, issued *v1.Certificate, rene
 	}
 }
 
-// isRoot reports whether a member keeps this certificate. It tells nobody of a renewal, so the
-// certificate that was last seen says nothing about the present one.
+// isRoot reports whether this is root on a member's host. The member renews that certificate
+// and does not report it, so the last one that was seen may be out of date.
 func isRoot(who identity.Identity) bool {
 	_, is := who.RootsMember()
 	return is
