@@ -97,6 +97,8 @@ func TestVerifyNamesANodeThatDiscardsMailAndLeavesTheMailboxAsItWas(t *testing.T
 
 	p.Hosts[1].Sh(unseenFaults["filter-discards"])
 	round := p.verify(accounts.Password, "--patience", "4s")
+	// The balancer may choose either node for a message, so only the results of the nodes are fixed.
+	round.Results = slices.DeleteFunc(round.Results, func(r verifyResult) bool { return r.Via != "" })
 	want := []string{"mail-2 smtp-inbound failed arrive", "mail-2 submission failed arrive"}
 	if round.code != 2 || !slices.Equal(round.others(), want) {
 		t.Errorf("with a filter that discards mail: %+v", round)
