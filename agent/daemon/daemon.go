@@ -12,6 +12,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os/exec"
 	"slices"
 	"time"
@@ -220,6 +221,18 @@ type Spec struct {
 	// costs less. If known is false, the driver counts. Both may be nil.
 	KnownSessions func() (open sockets.Sessions, known bool) `json:"-"`
 	KnownQueue    func() (messages uint32, known bool)       `json:"-"`
+	// Callers returns what the members have last said. current is false while the agent has no session with one,
+	// since the answer may then be old. It may be nil.
+	Callers func() (callers Callers, current bool) `json:"-"`
+}
+
+// Callers are the hosts to which an admin has given a job in the cluster, by the addresses from which they
+// reach this node. Both lists are sorted.
+type Callers struct {
+	// Balancers may name a client's address in a PROXY header.
+	Balancers []netip.Addr
+	// Verifiers send test messages.
+	Verifiers []netip.Addr
 }
 
 // IsPlaced reports whether a task must run only where it is wanted.
