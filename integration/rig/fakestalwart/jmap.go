@@ -227,6 +227,11 @@ func (p *Process) setObjects(kind string, a jmapArguments) (any, error) {
 				notCreated[name] = object{"type": "invalidProperties", "properties": []string{"secret"}, "description": "Password must be at least 8 characters long."}
 				continue
 			}
+			protocols := []string{"smtp", "lmtp", "http", "imap", "pop3", "manageSieve"}
+			if kind == "x:NetworkListener" && !slices.Contains(protocols, value.text("protocol")) {
+				notCreated[name] = object{"type": "invalidPatch", "properties": []string{"protocol"}}
+				continue
+			}
 			sameName := func(other object) bool {
 				return other.text("name") == value.text("name") && other.text("domainId") == value.text("domainId")
 			}

@@ -9,7 +9,7 @@ import (
 
 // Protocols maps each service to the protocol name of Stalwart's listeners.
 var Protocols = map[string]string{
-	"imap": "imap", "pop3": "pop3", "managesieve": "managesieve", "lmtp": "lmtp",
+	"imap": "imap", "pop3": "pop3", "managesieve": "manageSieve", "lmtp": "lmtp",
 	"smtp-inbound": "smtp", "submission": "smtp",
 	"jmap": "http", "webdav": "http", "exchange": "http",
 }
