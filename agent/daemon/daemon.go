@@ -103,6 +103,8 @@ type Observation struct {
 	// Partial is true if the running process cannot serve some service that has ports.
 	// Starting such a service requires a new process.
 	Partial bool
+	// Header says where the process that serves takes the PROXY header, or else the next process.
+	Header Header
 	// PID is the process that serves, or that could be taken over. 0 means
 	// unknown.
 	PID int64
@@ -123,6 +125,16 @@ type Observation struct {
 	// Notices say what could not be observed, and which risks were found.
 	Notices []Notice
 }
+
+// Header says which endpoints take the PROXY header from balancers.
+type Header uint8
+
+// Values of Header.
+const (
+	HeaderAsConfigured Header = iota
+	HeaderNowhere
+	HeaderEverywhere
+)
 
 // Service is the state of one service.
 type Service struct {

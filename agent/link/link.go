@@ -80,8 +80,8 @@ type Link struct {
 	membership *membership
 	// claimsChanged has one element if the claims may differ from those of the session.
 	claimsChanged chan struct{}
-	// noHeader has the last argument of ClaimNoHeader for each daemon.
-	noHeader sync.Map
+	// headers has the last argument of ClaimHeader for each daemon.
+	headers sync.Map
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.

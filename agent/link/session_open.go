@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
+	"roster/agent/daemon"
 	"roster/client"
 	v1 "roster/proto/roster/v1"
 )
@@ -151,10 +152,10 @@ func (l *Link) ClaimMode(daemon string, mode v1.ChangeMode) {
 	}
 }
 
-// ClaimNoHeader says whether a daemon's endpoints are claimed without their PROXY header.
-func (l *Link) ClaimNoHeader(daemon string, none bool) {
-	was, _ := l.noHeader.Swap(daemon, none)
-	if hadNone := was == true; hadNone != none {
+// ClaimHeader says which of a daemon's endpoints are claimed with the PROXY header.
+func (l *Link) ClaimHeader(name string, header daemon.Header) {
+	last, _ := l.headers.Swap(name, header)
+	if was, _ := last.(daemon.Header); was != header {
 		l.noteNewClaims()
 	}
 }
@@ -171,9 +172,13 @@ func (l *Link) claimsNow() *v1.NodeClaims {
 	claims := proto.CloneOf(l.cfg.Claims)
 	for _, c := range claims.GetServices() {
 		c.ChangeMode = l.held.mode(c.GetDaemon())
-		if none, _ := l.noHeader.Load(c.GetDaemon()); none == true {
-			for _, e := range c.GetEndpoints() {
+		header, _ := l.headers.Load(c.GetDaemon())
+		for _, e := range c.GetEndpoints() {
+			switch header {
+			case daemon.HeaderNowhere:
 				e.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED
+			case daemon.HeaderEverywhere:
+				e.ProxyProtocol = cmp.Or(e.GetProxyProtocol(), v1.ProxyProtocol_PROXY_PROTOCOL_V2)
 			}
 		}
 	}

@@ -75,5 +75,5 @@ type Goals interface {
 // Claims takes what members must know about a running daemon. See link.Link.
 type Claims interface {
 	ClaimMode(daemon string, mode v1.ChangeMode)
-	ClaimNoHeader(daemon string, lacks bool)
+	ClaimHeader(name string, header daemon.Header)
 }

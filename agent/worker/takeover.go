@@ -23,7 +23,7 @@ func (w *Worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 		w.formerUnit = formerunit.Named(unit)
 	}
 	w.withoutHeader = mailserver.WithoutHeader(spec.Dir)
-	w.claimHeader()
+	w.claimHeader(daemon.HeaderAsConfigured)
 }
 
 // followOwner lets either the daemon's former unit or the agent restart it, never both and never none. The
@@ -58,7 +58,11 @@ func (w *Worker) canStart(ctx context.Context, facts *decide.Daemon) bool {
 	return facts.MayBlockUnit()
 }
 
-// claimHeader keeps balancers from sending a PROXY header to a process that started before it was to expect one.
-func (w *Worker) claimHeader() {
-	w.host.Claims.ClaimNoHeader(w.name, w.withoutHeader.PID != 0 && w.withoutHeader.Alive())
+// claimHeader tells the members what the driver has seen. It also keeps balancers from sending a PROXY header to
+// a process that started before it was to expect one.
+func (w *Worker) claimHeader(seen daemon.Header) {
+	if w.withoutHeader.PID != 0 && w.withoutHeader.Alive() {
+		seen = daemon.HeaderNowhere
+	}
+	w.host.Claims.ClaimHeader(w.name, seen)
 }

@@ -194,8 +194,10 @@ func (w *Worker) Step(ctx context.Context, goal decide.Goal) time.Duration {
 	for _, s := range w.services {
 		defer s.dropEarly()
 	}
-	w.claimHeader()
 	facts := w.observe(ctx, goal)
+	if !facts.Unseen {
+		w.claimHeader(facts.Seen.Header)
+	}
 	w.followOwner(ctx, &facts)
 	plan := decide.Step(facts)
 	w.health.PutActivity(activityOf(facts, plan))

@@ -56,6 +56,7 @@ type Driver struct {
 	parts    []checkpart.Part
 	unit     unitState
 	relayers relayers
+	callers  callerState
 
 	processes local.PerProcess[processState]
 	// opened is when the driver read its config. triedNewPorts is true once it has replaced a process for that.
@@ -174,6 +175,7 @@ func (d *Driver) Set(ctx context.Context, want daemon.Set) error {
 	if p := d.local.Current(ctx); d.v016.RepairIsDue(p) {
 		d.v016.Repair(ctx, p, func() error { return d.replaceAll(ctx, want) })
 	}
+	d.followCallers(ctx)
 	return d.adjust(ctx)
 }
 

@@ -43,6 +43,7 @@ func (d *Driver) Observe(ctx context.Context) (daemon.Observation, error) {
 		d.v016.ObserveRepair(p, &o)
 		d.observeProcess(ctx, p, &o)
 	}
+	d.observeCallers(within, p, &o)
 	o.AddStartFault(d.startFault(within, p))
 	o.AddAdvice(local.WarnStartsAsRoot, d.local.RecentRights().AsRoot)
 	d.control.ObserveReload(within, p, &o)

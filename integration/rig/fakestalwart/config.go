@@ -32,10 +32,11 @@ type config struct {
 	blocked []netip.Prefix
 	trusted []netip.Prefix // proxies that send a PROXY header
 
-	ipLimit     bool   // 5 SMTP connections a second from one address
-	ipLimitIf   string // the condition of that limit
-	blobFolder  string // of a separate blob store
-	senderLimit bool   // 25 messages an hour from one domain to one recipient
+	ipLimit       bool   // 5 SMTP connections a second from one address
+	ipLimitIf     string // the condition of that limit
+	blobFolder    string // of a separate blob store
+	senderLimit   bool   // 25 messages an hour from one domain to one recipient
+	senderLimitIf string // the condition of that limit
 
 	endpoints []rule // which HTTP requests are refused
 	exchange  bool   // the Exchange protocols are on

@@ -180,7 +180,9 @@ func (o objects) config(env func(string) string) (*config, problems) {
 			if limit.inner("key")["remoteIp"] == true {
 				c.ipLimit, c.ipLimitIf = true, limit.inner("match").text("else")
 			}
-			c.senderLimit = c.senderLimit || limit.inner("key")["senderDomain"] == true
+			if limit.inner("key")["senderDomain"] == true {
+				c.senderLimit, c.senderLimitIf = true, limit.inner("match").text("else")
+			}
 		}
 	}
 	c.exchange = o["x:Exchange"]["singleton"]["enable"] == true

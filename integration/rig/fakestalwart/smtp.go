@@ -15,6 +15,11 @@ import (
 // tarpit is how long a client waits for the answer to a refused login or recipient.
 const tarpit = 5 * time.Second
 
+func (s *session) limitsSender() bool {
+	c := s.p.config()
+	return c.senderLimit && holds(c.senderLimitIf, map[string]string{"remote_ip": s.remote.String()})
+}
+
 // smtp receives mail, and puts accepted messages into the shared queue.
 func (s *session) smtp() {
 	c := s.p.config()
@@ -210,7 +215,7 @@ func (s *session) recipient(m *message, to string, user account) bool {
 		s.pause(tarpit)
 		s.say("550 5.1.2 Mailbox does not exist.")
 		return !banned
-	case s.p.config().senderLimit && user.Name == "" && !s.p.Store.within(fmt.Sprintf("message %s %s", domain, to), 25, time.Hour):
+	case s.limitsSender() && user.Name == "" && !s.p.Store.within(fmt.Sprintf("message %s %s", domain, to), 25, time.Hour):
 		s.say("452 4.4.5 Rate limit exceeded, try again later.")
 	default:
 		if local {

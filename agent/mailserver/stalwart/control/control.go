@@ -39,6 +39,9 @@ type Control struct {
 	shardTotal atomic.Uint32
 	// inheritsRecovery is as in LoginFile.
 	inheritsRecovery atomic.Bool
+
+	// NeedsReload is true from a change of the settings for the callers until a reload has published it.
+	NeedsReload atomic.Bool
 }
 
 // New returns the control of a Stalwart.

@@ -29,6 +29,9 @@ var (
 // headerMismatch compares the endpoints with Stalwart's trusted proxies. Probes cannot see those,
 // since they come from another address. It asks each process once.
 func (ctl *Control) headerMismatch(ctx context.Context, a processAPI) error {
+	if callers, _ := ctl.Callers(); len(callers.Balancers) > 0 && !ctl.IsForeign() {
+		return nil // the agent's claims follow the process
+	}
 	trusts := a.trustsProxies.Load()
 	if trusts == nil {
 		ports, err := a.proxiedPorts(ctx)

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"roster/agent/daemon/process"
@@ -59,7 +60,11 @@ func (ctl *Control) Arguments(ctx context.Context, i process.Instance) (argv, en
 			env = append(env, leftVariable+"=1")
 		}
 		shard, err := ctl.leavePush(ctx, a)
-		env = append(env, shard...)
+		if err != nil {
+			return err
+		}
+		header, err := ctl.prepareCallers(ctx, a)
+		env = slices.Concat(env, shard, header)
 		return err
 	})
 	return []string{"--config", ctl.Config.GetConfig()}, env, err

@@ -28,21 +28,32 @@ const (
 func PlanTrust(ctx context.Context, c registry.Client, balancers, node []netip.Addr) ([]setup.Step, error) {
 	a := api{c}
 	var plan setup.Plan
-	err := cmp.Or(a.planProxies(ctx, &plan, balancers), a.planLimits(ctx, &plan, balancers),
-		a.planBans(ctx, &plan, slices.Concat(balancers, node)))
+	err := cmp.Or(a.planProxies(ctx, &plan, change{add: balancers}), a.planLimits(ctx, &plan, change{add: balancers}, nil),
+		a.planBans(ctx, &plan, change{add: slices.Concat(balancers, node)}))
 	// This step is always needed: an earlier attempt may have saved the others, and failed here.
 	plan.Add("Reload Stalwart's settings. That publishes all saved settings on all nodes.", a.Reload)
 	return plan.Steps, err
 }
 
-// planProxies adds the balancers to the cluster's trusted proxies, and to those of listeners with their own.
-func (a api) planProxies(ctx context.Context, plan *setup.Plan, balancers []netip.Addr) error {
+// change has the addresses that a setting must have, and those that it must lose. If both lists have an
+// address, it stays. A network that contains a dropped address stays too.
+type change struct{ add, drop []netip.Addr }
+
+func (c change) drops(network string) bool {
+	isExactly := func(ip netip.Addr) bool {
+		return slices.Contains(admin.ParseNetwork(network), netip.PrefixFrom(ip, ip.BitLen()))
+	}
+	return slices.ContainsFunc(c.drop, isExactly) && !slices.ContainsFunc(c.add, isExactly)
+}
+
+// planProxies changes the cluster's trusted proxies, and those of listeners with their own.
+func (a api) planProxies(ctx context.Context, plan *setup.Plan, c change) error {
 	const shared, own = "proxyTrustedNetworks", "overrideProxyTrustedNetworks"
 	system, err := a.Singleton(ctx, registry.System)
 	if err != nil {
 		return err
 	}
-	if next, added := withAddresses(system.Inner(shared), balancers); added != "" {
+	if next, added := c.applyTo(system.Inner(shared)); !maps.Equal(next, system.Inner(shared)) {
 		text := "Trust " + added + " as a proxy on all nodes. From its next start, each Stalwart needs a PROXY header from there."
 		plan.Add(text, func(ctx context.Context) error {
 			if err := a.noteFirstTrust(ctx); err != nil {
@@ -54,7 +65,7 @@ func (a api) planProxies(ctx context.Context, plan *setup.Plan, balancers []neti
 	listeners, err := a.List(ctx, registry.Listener)
 	for _, l := range listeners {
 		hasOwnProxies := len(l.Inner(own)) > 0 && !l.Inner(own).Has(noNetwork)
-		if next, added := withAddresses(l.Inner(own), balancers); hasOwnProxies && added != "" {
+		if next, added := c.applyTo(l.Inner(own)); hasOwnProxies && !maps.Equal(next, l.Inner(own)) {
 			plan.Add(fmt.Sprintf("Trust %s as a proxy at the listener %q.", added, l.Text("name")), func(ctx context.Context) error {
 				return a.Change(ctx, registry.Listener, l.Text("id"), object{own: next})
 			})
@@ -63,18 +74,26 @@ func (a api) planProxies(ctx context.Context, plan *setup.Plan, balancers []neti
 	return err
 }
 
-// withAddresses returns a set of networks that contains all addresses, and the list of those that it added.
-func withAddresses(networks object, addresses []netip.Addr) (next object, added string) {
+// applyTo returns a changed set of networks, and the list of the addresses that it added.
+func (c change) applyTo(networks object) (next object, added string) {
 	next = object{}
-	var known []netip.Prefix
 	for text := range networks {
-		next[text], known = true, append(known, admin.ParseNetwork(text)...)
+		if !c.drops(text) {
+			next[text] = true
+		}
 	}
-	missing := outside(known, addresses)
+	missing := outside(networksOfSet(next), c.add)
 	for _, address := range missing {
 		next[address] = true
 	}
 	return next, strings.Join(missing, ", ")
+}
+
+func networksOfSet(set object) (all []netip.Prefix) {
+	for text := range set {
+		all = append(all, admin.ParseNetwork(text)...)
+	}
+	return all
 }
 
 // outside returns the addresses that are in none of the networks.
@@ -93,15 +112,20 @@ func (a api) noteFirstTrust(ctx context.Context) error {
 	if err != nil || slices.Contains(slices.Collect(maps.Values(ports)), true) {
 		return err
 	}
+	return a.noteTime(ctx, trustList, trustKey)
+}
+
+// noteTime writes the present time into an entry of a lookup list.
+func (a api) noteTime(ctx context.Context, list, key string) error {
 	now := time.Now().UTC().Format(time.RFC3339Nano)
-	entry, err := a.trustEntry(ctx)
+	entry, err := a.lookupEntry(ctx, list, key)
 	if err != nil {
 		return err
 	}
 	if entry != nil {
 		return a.Change(ctx, registry.LookupEntry, entry.Text("id"), object{"value": now})
 	}
-	return a.createOnce(ctx, registry.LookupEntry, object{"namespace": trustList, "key": trustKey, "value": now})
+	return a.createOnce(ctx, registry.LookupEntry, object{"namespace": list, "key": key, "value": now})
 }
 
 // createOnce creates an object, unless a node that joins at the same time has just done so.
@@ -112,11 +136,11 @@ func (a api) createOnce(ctx context.Context, kind registry.Kind, o object) error
 	return nil
 }
 
-// trustEntry returns the entry of trustList, or nil.
-func (a api) trustEntry(ctx context.Context) (object, error) {
+// lookupEntry returns an entry of a lookup list, or nil.
+func (a api) lookupEntry(ctx context.Context, list, key string) (object, error) {
 	entries, err := a.All(ctx, registry.LookupEntry)
 	for _, entry := range entries {
-		if entry.Text("namespace") == trustList {
+		if entry.Text("namespace") == list && entry.Text("key") == key {
 			return entry, err
 		}
 	}
@@ -125,7 +149,7 @@ func (a api) trustEntry(ctx context.Context) (object, error) {
 
 // PredatesTrust reports whether a process started before the steps of PlanTrust gave Stalwart its first proxy.
 func PredatesTrust(ctx context.Context, p local.Process, c registry.Client) (bool, error) {
-	entry, err := api{c}.trustEntry(ctx)
+	entry, err := api{c}.lookupEntry(ctx, trustList, trustKey)
 	if entry == nil {
 		return false, err
 	}
@@ -134,55 +158,4 @@ func PredatesTrust(ctx context.Context, p local.Process, c registry.Client) (boo
 		return false, fmt.Errorf("the entry of Stalwart's lookup list %s: %w\n  fix: delete it", trustList, err)
 	}
 	return p.Began().Before(since), nil
-}
-
-// planLimits exempts the balancers' checks from the limits for each address. Clients keep them, because
-// the PROXY header names their addresses.
-func (a api) planLimits(ctx context.Context, plan *setup.Plan, balancers []netip.Addr) error {
-	const kind = registry.InboundThrottle
-	limits, err := a.List(ctx, kind)
-	for _, limit := range limits {
-		before := limit.Inner("match").Text("else")
-		after := exempting(before, balancers)
-		if limitsEachAddress(limit) && after != before {
-			plan.Add(fmt.Sprintf("Give Stalwart's limit %q the condition `%s`.", limit.Text("description"), after), func(ctx context.Context) error {
-				return a.Change(ctx, kind, limit.Text("id"), object{"match/else": after})
-			})
-		}
-	}
-	return err
-}
-
-// exempting returns a condition that holds where the given one does, except for these addresses.
-func exempting(condition string, addresses []netip.Addr) string {
-	var terms []string
-	for _, ip := range addresses {
-		if term := fmt.Sprintf("remote_ip != '%s'", ip); !strings.Contains(condition, term) {
-			terms = append(terms, term)
-		}
-	}
-	if len(terms) == 0 {
-		return condition
-	}
-	if condition != "true" && condition != "" {
-		terms = append(terms, "("+condition+")")
-	}
-	return strings.Join(terms, " && ")
-}
-
-func (a api) planBans(ctx context.Context, plan *setup.Plan, addresses []netip.Addr) error {
-	allowed, _, err := Allowed(ctx, a.Client)
-	exposed := outside(allowed, addresses)
-	if len(exposed) == 0 {
-		return err
-	}
-	plan.Add("Exempt "+strings.Join(exposed, ", ")+" from Stalwart's bans.", func(ctx context.Context) error {
-		for _, address := range exposed {
-			if err := a.createOnce(ctx, registry.AllowedIP, object{"address": address}); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return err
 }

@@ -63,6 +63,14 @@ func (st *Stalwart) IsForeign() bool { return st.Processes == nil }
 // Serves reports whether the daemon's config lists a service.
 func (st *Stalwart) Serves(name string) bool { return Serves(st.Spec.Services, name) }
 
+// Callers returns the answer of daemon.Spec.Callers. Outside an agent, there are none.
+func (st *Stalwart) Callers() (callers daemon.Callers, current bool) {
+	if st.Spec.Callers == nil {
+		return callers, false
+	}
+	return st.Spec.Callers()
+}
+
 // SetWanted notes the set that the driver now works towards.
 func (st *Stalwart) SetWanted(want daemon.Set) {
 	st.mu.Lock()

@@ -70,7 +70,7 @@ type subscriber struct {
 
 func (s subscriber) api() registry.Client { return s.h.API(s.p) }
 func (s subscriber) ID() string           { return fmt.Sprint(s.p.ID) }
-func (s subscriber) Kept() string         { return s.h.whyNotOverlap(s.p) }
+func (s subscriber) Kept() string         { return s.h.WhyNotOverlap(s.p) }
 
 func (s subscriber) Fix() string {
 	return "once its coordinator works, run `" + s.h.restartCommand(s.p) + "`"
