@@ -12,7 +12,7 @@ type (
 	// SetupPlan has the changes to a host and its mail servers that are still needed. Show the Text of its Steps
 	// and its Notes, call Do of each step in order, and then show Undone and its Advice.
 	SetupPlan = setup.Plan
-	// JoinOptions has the flags of `roster agent join` that concern a running Stalwart.
+	// JoinOptions has the flags of `roster agent join` that concern Stalwart.
 	JoinOptions = setup.Join
 )
 

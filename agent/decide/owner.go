@@ -10,9 +10,8 @@ import (
 // unit would also start a stray again.
 func (d Daemon) NeedsUnitBlocked() bool { return d.Goal.TakesOver() || d.StopsStray() }
 
-// MayBlockUnit reports whether the observation allows the first block of the daemon's former unit. Some
-// conditions of a start show only while the daemon runs.
+// MayBlockUnit reports whether the observation allows the first block of the daemon's former unit. A trial of
+// the start must pass too.
 func (d Daemon) MayBlockUnit() bool {
-	runs := !d.Unseen && (d.Seen.Running || d.Seen.Adoptable)
-	return runs && !slices.ContainsFunc(d.Seen.Notices, func(n daemon.Notice) bool { return n.GetCode() == daemon.WarnCannotStart })
+	return !d.Unseen && !slices.ContainsFunc(d.Seen.Notices, func(n daemon.Notice) bool { return n.GetCode() == daemon.WarnCannotStart })
 }

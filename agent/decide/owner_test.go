@@ -26,7 +26,7 @@ func TestAFormerUnitIsBlockedAtTheActivationAndUnblockedOnlyInObserveMode(t *tes
 	}
 }
 
-func TestAFormerUnitIsBlockedOnlyBesideAProcessThatCouldStartAgain(t *testing.T) {
+func TestAFormerUnitIsBlockedOnlyIfNoFaultOfAStartIsSeen(t *testing.T) {
 	faulty := daemon.Observation{Running: true}
 	faulty.AddStartFault(errors.New("a port is taken"))
 	for name, c := range map[string]struct {
@@ -35,7 +35,7 @@ func TestAFormerUnitIsBlockedOnlyBesideAProcessThatCouldStartAgain(t *testing.T)
 	}{
 		"it runs":              {Daemon{Seen: daemon.Observation{Running: true}}, true},
 		"its unit runs it":     {Daemon{Seen: daemon.Observation{Adoptable: true}}, true},
-		"it has crashed":       {Daemon{Seen: daemon.Observation{Crashed: true}}, false},
+		"it has crashed":       {Daemon{Seen: daemon.Observation{Crashed: true}}, true},
 		"it cannot be seen":    {Daemon{Seen: daemon.Observation{Running: true}, Unseen: true}, false},
 		"its start would fail": {Daemon{Seen: faulty}, false},
 	} {

@@ -21,6 +21,16 @@ type discoverFlags struct {
 	answers map[string]*string
 	// missing has a line for each question without an answer.
 	missing string
+	// savePassword asks for Stalwart's password, and returns the file that has it. It may be nil.
+	savePassword func() (path string, err error)
+}
+
+// ensurePassword answers the question for the password's file with savePassword, unless a flag answers it.
+func (f *discoverFlags) ensurePassword() (err error) {
+	if file := f.answers["password-file"]; *file == "" && f.savePassword != nil {
+		*file, err = f.savePassword()
+	}
+	return err
 }
 
 func (f *discoverFlags) addTo(cmd *cobra.Command) {
@@ -48,6 +58,11 @@ func (f *discoverFlags) discover(ctx context.Context, askFor func(question strin
 		return nil, nil, err
 	}
 	f.Answer = func(key, question string) (answer string, err error) {
+		if key == "password-file" {
+			if err := f.ensurePassword(); err != nil {
+				return "", err
+			}
+		}
 		for answer = *f.answers[key]; answer == "" && err == nil; {
 			answer, err = askFor(question)
 		}

@@ -55,9 +55,9 @@ without --start, the command asks for the values. If no answer arrives within 15
 out each daemon for which a value is missing. If you append your own list "daemons" to the
 config, your list replaces the one that the command wrote.
 
---take-over and --trust are only for a Stalwart that already runs. They need its
-administrator's password, which you can type, or give with --password-file or
-` + passwordVariable + `. See docs/mail-servers/stalwart/running.md.
+--take-over is for a Stalwart with a systemd unit, whether it runs yet or not. If it runs, the
+command needs its administrator's password, which you can type, or give with --password-file or
+` + passwordVariable + `. See docs/mail-servers/stalwart/new.md.
 
 If the agent's certificate has expired, run this command again with a new token. The node's
 services continue to run.`,
@@ -117,9 +117,14 @@ func (j *agentJoin) run(ctx context.Context, token tokenSource) (*filev1.Written
 		if err := startAgent(ctx, j.sh, j.start.act); err != nil {
 			return nil, err
 		}
-		printImportStep(j.sh)
-	} else {
+	}
+	switch {
+	case !j.start.wanted:
 		j.printStartStep()
+	case plan.NothingRuns:
+		j.sh.printNext("Once all nodes have joined, activate them as an admin, and apply a topology:", "roster node activate "+place.Node)
+	default:
+		printImportStep(j.sh)
 	}
 	result := writtenCertificate(identity.In(place.Dir))
 	result.Files = append(result.Files, made.files...)

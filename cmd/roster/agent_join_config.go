@@ -16,15 +16,19 @@ import (
 )
 
 // ensureConfig writes the agent's config, unless it exists.
-func (j *agentJoin) ensureConfig(ctx context.Context, made *newFiles) (err error) {
+func (j *agentJoin) ensureConfig(ctx context.Context, made *newFiles) error {
 	if _, err := os.Lstat(j.path); err == nil {
 		return j.checkAgainstConfig()
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	made.noteFolder(filepath.Dir(j.path))
-	if file := j.flags.answers["password-file"]; j.takeover.given() && *file == "" {
-		if *file, err = savePassword(ctx, j.sh, j.path, made); err != nil {
+	if j.takeover.given() {
+		j.flags.savePassword = func() (string, error) { return savePassword(ctx, j.sh, j.path, made) }
+	}
+	// Without --admin, only a Stalwart that runs needs a password.
+	if *j.flags.answers["admin"] != "" {
+		if err := j.flags.ensurePassword(); err != nil {
 			return err
 		}
 	}

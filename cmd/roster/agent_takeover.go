@@ -21,7 +21,7 @@ import (
 // passwordVariable has the password of Stalwart's administrator, for scripts.
 const passwordVariable = "ROSTER_STALWART_PASSWORD"
 
-// takeoverFlags has the flags with which `agent join` changes a running Stalwart.
+// takeoverFlags has the flags with which `agent join` changes Stalwart.
 type takeoverFlags struct {
 	agent.JoinOptions
 	write writeFlags
@@ -29,7 +29,7 @@ type takeoverFlags struct {
 
 func (f *takeoverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.TakeOver, "take-over", false, "let the agent run Stalwart instead of systemd, so that Roster can also place Stalwart's background tasks; with --start, this includes --act")
-	cmd.Flags().BoolVar(&f.Trust, "trust", false, "make Stalwart trust each --balancer as a proxy, and never ban the balancers or this host")
+	cmd.Flags().BoolVar(&f.Trust, "trust", false, "make a running Stalwart trust each --balancer as a proxy, and never ban the balancers or this host; not needed for a balancer that joins with its token")
 	f.write.addYesTo(cmd)
 }
 
@@ -40,6 +40,7 @@ func (f *takeoverFlags) agreedPlan(ctx context.Context, sh *shell, path string, 
 	if !f.given() {
 		return agent.SetupPlan{}, nil
 	}
+	f.Hosts = host.Hosts
 	f.Balancers, f.Storage, f.Admin = host.Balancers, *host.answers["storage"], *host.answers["admin"]
 	if file := *host.answers["password-file"]; file != "" {
 		f.PasswordFile, _ = filepath.Abs(file) // without a working folder, the config's file stays

@@ -60,10 +60,23 @@ func (u *Unit) settings() (settings, error) {
 	return s, nil
 }
 
-// reloads returns the commands of ExecReload. An empty value deletes the earlier ones.
-func (s settings) reloads() (commands []string) {
+// Command returns the words of the unit's only command. It returns nil unless they are all that the unit runs
+// at a start, and systemd takes them as they are.
+func (u *Unit) Command() []string {
+	s, err := u.settings()
+	starts := s.commands("ExecStart")
+	if err != nil || len(starts) != 1 || len(s.commands("ExecStartPre")) > 0 || strings.ContainsAny(starts[0], `$%"'\`) {
+		return nil
+	}
+	return strings.Fields(starts[0])
+}
+
+func (s settings) reloads() []string { return s.commands("ExecReload") }
+
+// commands returns the values of a setting such as ExecStart. An empty value deletes the earlier ones.
+func (s settings) commands(name string) (commands []string) {
 	for _, o := range s.options {
-		if o.Section != "Service" || o.Name != "ExecReload" {
+		if o.Section != "Service" || o.Name != name {
 			continue
 		}
 		if commands = append(commands, o.Value); o.Value == "" {

@@ -12,6 +12,8 @@ type Plan struct {
 	Notes []string
 	// Advice says what the operator should do afterwards.
 	Advice []string
+	// NothingRuns is true if the host serves no mail until its node is activated. No topology can be imported from it.
+	NothingRuns bool
 	// Undone returns what the steps could not do, although they have succeeded. It may be nil.
 	Undone func() error
 }
@@ -29,9 +31,11 @@ func (p *Plan) Add(text string, do func(context.Context) error) {
 	p.Steps = append(p.Steps, Step{Text: text, Do: do})
 }
 
-// Join has the flags of `roster agent join` that concern a running Stalwart.
+// Join has the flags of `roster agent join` that concern Stalwart.
 type Join struct {
 	TakeOver, Trust bool
+	// Hosts are the addresses for the endpoints of a new entry. Empty: those of this host.
+	Hosts []string
 	// These replace the values in the config, unless they are empty.
 	Balancers                    []string
 	Storage, Admin, PasswordFile string

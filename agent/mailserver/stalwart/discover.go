@@ -45,12 +45,17 @@ func (server) Runs(program string, _ []string) bool {
 	return filepath.Base(program) == "stalwart" || filepath.Base(program) == "stalwart-mail"
 }
 
-// davPath is a path at which every Stalwart with WebDAV has it.
-const davPath = "/dav/cal"
+// DavPath is a path at which every Stalwart with WebDAV has it.
+const DavPath = "/dav/cal"
 
 // Discover leaves a Stalwart with its unit or container. Only one that somebody started
 // by hand gets the driver stalwart.
 func (server) Discover(_ context.Context, p discover.Process, d *discover.Daemon) (_ discover.Offers, err error) {
+	if isInSetup(p) {
+		d.Note("it serves only its setup; `roster agent join --take-over` describes it")
+		d.Listens = nil
+		return offersAt, nil
+	}
 	c := d.Config
 	c.Preset, c.Stalwart = "", &filev1.StalwartConfig{}
 	if c.GetDriver() == "process" {
@@ -132,11 +137,11 @@ func ToStart(p discover.Process) (*filev1.StalwartConfig, error) {
 func offersAt(address netip.AddrPort) []discover.Offer {
 	l := discover.ListenerAt(address)
 	l.MayHaveExchange = true
-	if found := l.Ask(davPath); len(found) > 0 {
+	if found := l.Ask(DavPath); len(found) > 0 {
 		return found
 	}
 	l.Proxied = true
-	return l.Ask(davPath)
+	return l.Ask(DavPath)
 }
 
 // managementPort returns a port at which Stalwart speaks plain HTTP to this host alone, or 0.
@@ -159,9 +164,9 @@ func (server) TryEndpoints(d *discover.Daemon) {
 		for _, e := range s.GetEndpoints() {
 			asking.Go(func() {
 				l := discover.Listener{Host: e.GetHost(), Port: uint16(e.GetPort()), Secure: e.GetTls() == v1.Tls_TLS_IMPLICIT, MayHaveExchange: true}
-				found, _ := l.AskOnce([]string{davPath})
+				found, _ := l.AskOnce([]string{DavPath})
 				if l.Proxied = true; len(found) == 0 {
-					if found, _ = l.AskOnce([]string{davPath}); len(found) > 0 {
+					if found, _ = l.AskOnce([]string{DavPath}); len(found) > 0 {
 						e.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_V2
 					}
 				}

@@ -88,6 +88,9 @@ func (d *Driver) tryStart(ctx context.Context) error {
 	if p.Ours() {
 		return nil
 	}
+	if p.PID == 0 && !d.startsLikeItsUnit() {
+		return fmt.Errorf("Stalwart: %w", os.ErrProcessDone)
+	}
 	if last.fault != nil && p == last.tried && time.Now().Before(last.again) {
 		return last.fault
 	}
@@ -98,7 +101,7 @@ func (d *Driver) tryStart(ctx context.Context) error {
 	if err == nil {
 		err = d.control.TryStart(ctx, p)
 	}
-	if !p.Alive() {
+	if p.PID != 0 && !p.Alive() {
 		return fmt.Errorf("Stalwart: %w", os.ErrProcessDone)
 	}
 	if err != nil && ctx.Err() == nil {
@@ -107,6 +110,14 @@ func (d *Driver) tryStart(ctx context.Context) error {
 		last.failures++
 	}
 	return err
+}
+
+// startsLikeItsUnit reports whether the unit runs just the command that the driver would run. Otherwise only a
+// process of the unit shows which variables a start needs.
+func (d *Driver) startsLikeItsUnit() bool {
+	c := d.local.Config
+	program, config := commandOf(c.GetUnit())
+	return program == c.GetProgram() && config == c.GetConfig()
 }
 
 // portFault returns an error if another program than p listens at a port for management.
@@ -127,6 +138,11 @@ func (d *Driver) portFault(p local.Process) error {
 // TryStart finds out whether a driver could start the Stalwart that now runs under c's unit. It ignores
 // spec.Dir, and leaves nothing on the host.
 func TryStart(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) error {
+	return withoutFolder(spec, c, func(d *Driver) error { return d.tryStart(ctx) })
+}
+
+// withoutFolder calls do with a driver whose folder is a temporary one.
+func withoutFolder(spec daemon.Spec, c *filev1.StalwartConfig, do func(*Driver) error) error {
 	dir, err := os.MkdirTemp("", "roster-trial")
 	if err != nil {
 		return err
@@ -137,5 +153,5 @@ func TryStart(ctx context.Context, spec daemon.Spec, c *filev1.StalwartConfig) e
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.tryStart(ctx), d.Close())
+	return errors.Join(do(d), d.Close())
 }

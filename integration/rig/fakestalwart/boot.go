@@ -101,19 +101,20 @@ func (p *Process) ban(address netip.Addr) {
 	p.Store.publish("blocked")
 }
 
-// certificate returns the configured certificate. If the process cannot read it,
-// certificate makes a new one.
-func (p *Process) certificate(c *config) (*tls.Config, error) {
+// loadCertificate uses the configured certificate from now on. If the process cannot read it,
+// loadCertificate makes a new one.
+func (p *Process) loadCertificate(c *config) error {
 	cert, err := tls.X509KeyPair([]byte(c.cert), []byte(c.key))
 	if err != nil {
 		if c.cert != "" || c.key != "" {
 			p.log("ERROR", "Configuration error (config.build-error)", "key", "certificate.default", "reason", err)
 		}
 		if cert, err = selfSigned(c.hostname); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return &tls.Config{Certificates: []tls.Certificate{cert}}, nil
+	p.tls.Store(&tls.Config{Certificates: []tls.Certificate{cert}})
+	return nil
 }
 
 func selfSigned(name string) (tls.Certificate, error) {

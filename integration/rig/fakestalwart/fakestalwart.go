@@ -70,7 +70,7 @@ type Process struct {
 	id       int    // its node id
 	outbound bool   // it has a queue runner
 	identity io.Closer
-	tls      *tls.Config
+	tls      atomic.Pointer[tls.Config]
 	current  atomic.Pointer[config]
 	reloads  sync.Mutex // one at a time
 
@@ -135,7 +135,7 @@ func (p *Process) start() error {
 		p.log("ERROR", "Configuration error (config.build-error)", "key", key, "reason", problem)
 	}
 	p.log("INFO", "Starting Stalwart Server (server.startup)", "version", p.Version)
-	if p.tls, err = p.certificate(c); err != nil {
+	if err := p.loadCertificate(c); err != nil {
 		return err
 	}
 	p.alive, p.kill = context.WithCancel(context.Background())
@@ -237,6 +237,10 @@ func (p *Process) handleNotice(notice string) {
 	case "reload":
 		if sender != p.node { // the sender has done it already
 			p.Reload()
+		}
+	case "certificates":
+		if c, _, err := p.readConfig(); err == nil {
+			_ = p.loadCertificate(c) // the old one stays
 		}
 	case "invalidate":
 		p.logins.Clear()

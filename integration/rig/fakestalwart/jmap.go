@@ -274,6 +274,8 @@ func (p *Process) act(actions map[string]object) (any, error) {
 				p.Store.publish("reload " + p.node)
 			}
 		case "ReloadLookupStores": // the fake has no expressions that read them
+		case "ReloadTlsCertificates":
+			p.Store.publish("certificates")
 		case "InvalidateCaches":
 			p.logins.Clear()
 			p.Store.publish("invalidate")

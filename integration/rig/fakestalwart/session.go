@@ -85,7 +85,7 @@ func addressOf(a net.Addr) netip.Addr {
 
 // startTLS continues with TLS.
 func (s *session) startTLS() error {
-	conn := tls.Server(buffered{s.conn, s.in}, s.p.tls)
+	conn := tls.Server(buffered{s.conn, s.in}, s.p.tls.Load())
 	if err := conn.HandshakeContext(s.p.alive); err != nil {
 		return err
 	}

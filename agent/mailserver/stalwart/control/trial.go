@@ -24,9 +24,29 @@ var (
 // TryStart finds out whether the driver could start a process in the place of p, which its unit has started.
 // It runs a helper as each start does, and makes each kind of call that a start needs. The helper serves no
 // client, and leaves nothing in the store but the lease of a node id.
+//
+// If no process runs, the helper also tests the conditions that observations find only through one. That may
+// create Roster's login.
 func (ctl *Control) TryStart(ctx context.Context, p local.Process) error {
+	return ctl.trial(ctx, p, func(ctx context.Context, a api) error {
+		if p.PID != 0 {
+			return nil
+		}
+		all, err := a.listeners(ctx)
+		if err == nil {
+			_, err = ctl.listenersToCreate(all)
+		}
+		if err == nil {
+			_, err = ctl.ensureLogin(ctx, a, false)
+		}
+		return err
+	})
+}
+
+// trial runs the helper of TryStart, and calls then after its calls have worked.
+func (ctl *Control) trial(ctx context.Context, p local.Process, then func(context.Context, api) error) error {
 	// Another version might convert the store, which p still uses.
-	if !p.RunsFile(ctl.Config.GetProgram()) {
+	if p.PID != 0 && !p.RunsFile(ctl.Config.GetProgram()) {
 		return diagnosis.Errorf("Stalwart cannot be tried, because %w; fix: run `systemctl restart %s`", ErrProgramReplaced, ctl.Config.GetUnit())
 	}
 	version := ctl.Version(ctx, p)
@@ -41,7 +61,7 @@ func (ctl *Control) TryStart(ctx context.Context, p local.Process) error {
 		return err
 	}
 	tried := ctl
-	if !ctl.Facts.SharedStore { // p has locked its files
+	if p.PID != 0 && !ctl.Facts.SharedStore { // p has locked its files
 		empty, remove, err := ctl.WithEmptyStore(p)
 		if err != nil {
 			return fmt.Errorf("make an empty store for a trial of Stalwart: %w", err)
@@ -51,7 +71,10 @@ func (ctl *Control) TryStart(ctx context.Context, p local.Process) error {
 	}
 	// The process that replaces p takes the lease of this name anyway.
 	return tried.prepare(ctx, secondHostname(host), func(ctx context.Context, a api, series local.Series) error {
-		return a.tryCalls(ctx, series, "roster-trial-"+host)
+		if err := a.tryCalls(ctx, series, "roster-trial-"+host); err != nil {
+			return err
+		}
+		return then(ctx, a)
 	})
 }
 

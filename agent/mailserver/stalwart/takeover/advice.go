@@ -1,31 +1,13 @@
 package takeover
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"os"
 
-	"roster/agent/host/procfs"
-	"roster/agent/mailserver/discover"
 	"roster/agent/mailserver/stalwart"
 	"roster/agent/mailserver/stalwart/acme"
 	v1 "roster/proto/roster/v1"
 )
-
-const postgreSQLAdvice = "Check four settings of PostgreSQL, or one dead node can stop all others: " +
-	"`idle_in_transaction_session_timeout = 5s`, `tcp_keepalives_idle = 2`, `tcp_keepalives_interval = 1` and " +
-	"`tcp_keepalives_count = 3`. docs/mail-servers/stalwart/running.md has the command."
-
-// storeAdvice returns what the operator must check in the store of a process. Roster has no login there.
-func storeAdvice(process procfs.ID) []string {
-	section, _ := stalwart.ToStart(discover.Process{ID: process})
-	text, unknown := os.ReadFile(section.GetConfig())
-	if unknown != nil || bytes.Contains(bytes.ToLower(text), []byte("postgresql")) {
-		return []string{postgreSQLAdvice}
-	}
-	return nil
-}
 
 // renewalAdvice returns what a balancer needs, so that Stalwart goes on renewing its certificates. It dials
 // nothing, since the names do not lead to the balancer yet.

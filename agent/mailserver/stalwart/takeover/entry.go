@@ -18,6 +18,9 @@ import (
 	filev1 "roster/proto/roster/file/v1"
 )
 
+var errSharedAsLocal = errors.New("several nodes can use Stalwart's database, but its `storage` is local\n" +
+	"  fix: give --storage the same name on all of them, such as postgresql-1")
+
 // takenOver returns the entry with which the agent runs a Stalwart and places its tasks, and notes about it.
 func takenOver(ctx context.Context, server stalwart.Running, d *filev1.DaemonConfig) (next *filev1.DaemonConfig, notes []string, err error) {
 	next = proto.CloneOf(d)
@@ -33,7 +36,7 @@ func takenOver(ctx context.Context, server stalwart.Running, d *filev1.DaemonCon
 	}
 	tasks := stalwart.Tasks(next)
 	if len(tasks) > 0 && !config.IsSharedStorage(d.GetStorage()) {
-		return nil, nil, errors.New("several nodes can use Stalwart's database, but its `storage` is local\n  fix: give --storage the same name on all of them, such as postgresql-1")
+		return nil, nil, errSharedAsLocal
 	}
 	if err := completeHostname(next.GetStalwart()); err != nil {
 		return nil, nil, err

@@ -33,6 +33,9 @@ type file struct {
 	balancer *filev1.BalancerConfig
 }
 
+var errNoStalwart = errors.New("this agent has no Stalwart")
+
+// readFile also returns the file with errNoStalwart.
 func readFile(path string) (f file, err error) {
 	if f.File, err = config.ReadFile(path); err != nil {
 		return f, err
@@ -48,7 +51,7 @@ func readFile(path string) (f file, err error) {
 		f.daemon = d
 	}
 	if f.daemon == nil {
-		return f, fmt.Errorf("this agent has no Stalwart\n  fix: if the host has one, start it, and move an old %s away", path)
+		return f, fmt.Errorf("%w\n  fix: if the host has one, start it, and move an old %s away", errNoStalwart, path)
 	}
 	return f, nil
 }
@@ -56,6 +59,9 @@ func readFile(path string) (f file, err error) {
 // with returns the content of the file with another entry for its Stalwart, and the index of that entry.
 func (f file) with(d *filev1.DaemonConfig) (*filev1.AgentConfig, int) {
 	content, at := proto.CloneOf(f.Content), slices.Index(f.Content.GetDaemons(), f.daemon)
+	if f.daemon == nil {
+		content.Daemons, at = append(content.Daemons, nil), len(content.GetDaemons())
+	}
 	content.Daemons[at], content.Balancer = d, f.balancer
 	return content, at
 }
@@ -72,13 +78,15 @@ func (f file) claims(d *filev1.DaemonConfig) []*v1.ServiceClaim {
 
 // spec describes an entry to its driver. instance is the id of the agent's data folder.
 func (f file) spec(d *filev1.DaemonConfig, instance string) daemon.Spec {
-	return daemon.Spec{Name: config.NameOf(d), Node: f.Content.GetNode(), Dir: f.daemonDir(), Owner: instance, Services: f.claims(d)}
+	return daemon.Spec{Name: config.NameOf(d), Node: f.Content.GetNode(), Dir: f.dirOf(d), Owner: instance, Services: f.claims(d)}
 }
 
 func (f file) dataDir() string { return f.Resolve(f.Content).Dir }
 
-func (f file) daemonDir() string {
-	return filepath.Join(f.dataDir(), "daemons", config.NameOf(f.daemon))
+func (f file) daemonDir() string { return f.dirOf(f.daemon) }
+
+func (f file) dirOf(d *filev1.DaemonConfig) string {
+	return filepath.Join(f.dataDir(), "daemons", config.NameOf(d))
 }
 
 // replaceDaemon writes the file with another entry. A new driver finds the running process itself.
@@ -88,6 +96,10 @@ func (f file) replaceDaemon(next *filev1.DaemonConfig) error {
 			return err
 		}
 	}
+	return f.write(next)
+}
+
+func (f file) write(next *filev1.DaemonConfig) error {
 	content, _ := f.with(next)
 	return f.Replace(content)
 }

@@ -1,4 +1,4 @@
-// Package takeover plans how a running Stalwart passes from its systemd unit to the agent, and back. It owns
+// Package takeover plans how a Stalwart passes from its systemd unit to the agent, and back. It owns
 // the changes to the agent's config, and must not know members or workers. Begin reading at Host.PlanJoin.
 //
 // A takeover tries a start, and then changes only the config. The agent tries again when it begins to manage
@@ -35,7 +35,11 @@ type Host struct {
 // PlanJoin implements agent.PlanJoin.
 func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan setup.Plan, err error) {
 	f, err := readFile(path)
-	if err != nil {
+	var installed *filev1.StalwartConfig
+	if errors.Is(err, errNoStalwart) && asked.TakeOver {
+		installed = stalwart.Installed()
+	}
+	if err != nil && installed == nil {
 		return plan, err
 	}
 	var changes []string
@@ -44,7 +48,19 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 		f.balancer.Allow = asked.Balancers
 		changes = append(changes, "the balancers "+strings.Join(asked.Balancers, ", "))
 	}
+	if installed != nil {
+		return h.planInstalled(ctx, f, installed, asked)
+	}
 	next := withFlags(f.daemon, asked)
+	if !asked.Trust && next.GetDriver() == config.DriverStalwart && !stalwart.Runs(f.spec(next, ""), f.reachable(next)) {
+		return h.planStopped(f, next, changes)
+	}
+	return h.planRunning(ctx, f, next, asked, changes)
+}
+
+// planRunning plans the flags for a Stalwart that runs. next is its entry with their values, and changes
+// lists what else differs from the file.
+func (h Host) planRunning(ctx context.Context, f file, next *filev1.DaemonConfig, asked setup.Join, changes []string) (plan setup.Plan, err error) {
 	server, err := f.connect(ctx, next)
 	if err != nil {
 		return plan, err
@@ -70,7 +86,7 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 		changes = append(changes, "`proxy_protocol` where Stalwart trusts a proxy")
 	}
 	if len(changes) > 0 {
-		plan.Add(fmt.Sprintf("Write into %s: %s.", path, strings.Join(changes, "; ")), func(ctx context.Context) error {
+		plan.Add(fmt.Sprintf("Write into %s: %s.", f.Path, strings.Join(changes, "; ")), func(ctx context.Context) error {
 			if asked.Trust {
 				if err := f.markProxied(ctx, next); err != nil {
 					return err
@@ -79,7 +95,7 @@ func (h Host) PlanJoin(ctx context.Context, path string, asked setup.Join) (plan
 			return h.save(ctx, f, server, next)
 		})
 	}
-	plan.Advice = append(storeAdvice(server.Process()), renewalAdvice(ctx, server, f.claims(next))...)
+	plan.Advice = renewalAdvice(ctx, server, f.claims(next))
 	return plan, nil
 }
 

@@ -73,6 +73,9 @@ func run(config string) error {
 	if err != nil {
 		return err
 	}
+	if _, err := os.Stat(config); errors.Is(err, os.ErrNotExist) && os.Getenv("STALWART_RECOVERY_MODE") == "" {
+		return fakestalwart.ServeSetup(fakestalwart.Options{Config: config, Store: store, Listen: listen, Log: os.Stderr})
+	}
 	go store.Follow(context.Background())
 	end := make(chan os.Signal, 1)
 	signal.Notify(end, syscall.SIGTERM, syscall.SIGINT)
