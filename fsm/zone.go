@@ -154,7 +154,8 @@ func (d *draft) sameFindings(a, b *v1.Node) bool {
 		return false
 	}
 	return slices.EqualFunc(a.GetReports(), b.GetReports(), func(x, y *v1.ServiceReport) bool {
-		return x.GetUnsteady() == y.GetUnsteady() && x.GetTooFewNodes() == y.GetTooFewNodes() && x.SamePortTests(y)
+		sameGate := !x.GetUnsteady() || x.GetRefusesClients() == y.GetRefusesClients()
+		return sameGate && x.GetUnsteady() == y.GetUnsteady() && x.GetTooFewNodes() == y.GetTooFewNodes() && x.SamePortTests(y)
 	})
 }
 

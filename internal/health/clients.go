@@ -70,8 +70,10 @@ func (p Peers) Refuses(n *v1.Node, service string) bool {
 		return true // clients certainly refuse this certificate, so one better peer is enough
 	case !node.Live(n) || !node.Fails(s.report):
 		return false
+	case t.ready == t.resting:
+		return false // a peer must open before this node closes
 	case !node.WasReady(n, service):
-		return t.ready > 0 // it has no clients that could overload the others
+		return true // it has no clients that could overload the others
 	}
 	return p.halfReady(t) && !t.lacksRoom()
 }

@@ -29,6 +29,8 @@ type tally struct {
 	// steady counts the ready nodes that are not unsteady. tooFew is the largest number of them with which a
 	// peer has failed.
 	steady, tooFew int
+	// resting counts the ready nodes that are unsteady, and whose gate is closed.
+	resting int
 	// needNoTest counts the steady nodes that await no verifier's test, and proven those that have done a client's work.
 	needNoTest, proven int
 	// answering counts the nodes for which Peers.StillServes holds.
@@ -149,6 +151,8 @@ func (t *tally) addReady(s subject, by int) {
 	t.grades[s.dependable()] += by
 	if !s.report.GetUnsteady() {
 		t.steady += by
+	} else if s.report.GetRefusesClients() {
+		t.resting += by
 	}
 	t.addProof(s, by)
 	if slices.ContainsFunc(s.report.GetSignals(), lostItsResult) {

@@ -1,5 +1,5 @@
 # A node keeps failing, and its only peer cannot carry all clients. So it gets its share whenever it works.
-cluster imap load=190 patient=yes round-trip=200 seed=2
+cluster imap load=190 patient=yes round-trip=200 seed=1
 host mail-1 region=a zone=z1 store=a
 host mail-2 region=a zone=z2 store=a
 1s lose-store mail-1 for=3s
