@@ -56,6 +56,9 @@ func (t *sources) unproven(n *v1.Node, u *v1.Unproven) *problem {
 			p.Effects = present(reasons.New(reasons.EffectServed, "services", service))
 			return p.Is(failedTrialOn(id)...)
 		}
+		if node.FailedClients(u) { // the service is ready again, and its next clients will show whether it works
+			p.Effects = present(reasons.New(reasons.EffectUnknown, "nodes", id))
+		}
 		return p.Follows(failedTestOn(id)...) // that names all nodes with this failure
 	}
 	waits := t.f.traffic.AwaitsTest(n, service)

@@ -1,6 +1,6 @@
 # All checks of mail-1 pass, but its clients get nothing done. It is closed, and a spare stands in. After each pause,
 # a few clients try it again. The stand-in stays until the operator has repaired it.
-cluster imap combined=yes patient=yes seed=2
+cluster imap combined=yes patient=yes seed=1
 host mail-1 region=a store=a zone=a1
 host mail-2 region=a store=a zone=a2
 host mail-3 region=a store=a zone=a3
