@@ -26,6 +26,7 @@ import (
 	"sync"
 	"time"
 
+	"roster/agent/callers"
 	"roster/agent/config"
 	"roster/agent/daemon"
 	"roster/agent/daemon/gate"
@@ -73,6 +74,7 @@ type Agent struct {
 	ticks           *tick.Clock
 	link            *link.Link
 	held            *link.HeldSet
+	callers         *callers.Known
 	monitor         *monitor.Monitor
 	witness         *witness.Witness
 	secrets         *secrets.Keeper
@@ -114,6 +116,9 @@ func New(cfg Config) (*Agent, error) {
 	a.witness = witness.New(testPort(cfg), a.monitor.PutPortTests)
 	if a.link, err = link.New(a.linkConfig()); err != nil {
 		return nil, fmt.Errorf("agent: %w", err)
+	}
+	if a.callers, err = callers.Load(cfg.Dir); err != nil {
+		a.log.Warn("the balancers and verifiers are not known until a member answers", "error", err)
 	}
 	a.held = a.link.Held()
 	a.daemons = worker.NewStates(cfg.Daemons, a.held, a.monitor)
@@ -241,7 +246,7 @@ func (a *Agent) forgetPeerPorts(ctx context.Context) {
 func (a *Agent) specOf(d *filev1.DaemonConfig, dir, owner string) daemon.Spec {
 	name := config.NameOf(d)
 	services := slices.DeleteFunc(slices.Clone(a.claims.GetServices()), func(c *v1.ServiceClaim) bool { return c.GetDaemon() != name })
-	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services}
+	return daemon.Spec{Name: name, Node: a.cfg.Node, Dir: filepath.Join(dir, name), Owner: owner, Services: services, Callers: a.callers.Now}
 }
 
 // Held returns the epoch and generation of the newest set that the agent has

@@ -72,6 +72,9 @@ func (a *Agent) welcome(welcome *v1.Welcome) {
 func (a *Agent) hear(ack *v1.HeartbeatAck) {
 	a.monitor.Hear(ack)
 	a.witness.Hear(ack)
+	if err := a.callers.Hear(ack); err != nil {
+		a.log.Error("cannot save the list of balancers and verifiers", "error", err)
+	}
 	for _, list := range a.watchers {
 		list.Hear(ack)
 	}

@@ -47,15 +47,7 @@ func join(ctx context.Context, config Config, token identity.Token, request *v1.
 		return nil, err
 	}
 	defer func() { _ = c.Close() }() // the answer is there already
-	kind := v1.TokenKind_TOKEN_KIND_AGENT
-	switch token.Role {
-	case identity.Member:
-		kind = v1.TokenKind_TOKEN_KIND_MEMBER
-	case identity.Viewer:
-		kind = v1.TokenKind_TOKEN_KIND_VIEWER
-	default:
-	}
-	request.RequestId, request.Secret, request.Kind, request.PublicKey = c.RequestID(), token.Secret, kind, public
+	request.RequestId, request.Secret, request.Kind, request.PublicKey = c.RequestID(), token.Secret, token.Role.TokenKind(), public
 	for {
 		response, err := v1.NewCertificateServiceClient(c).Join(ctx, request)
 		if err == nil {

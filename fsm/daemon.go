@@ -99,6 +99,8 @@ func cleanTrust(t *v1.AddressTrust) {
 	t.Incomplete = t.GetIncomplete() || len(t.GetLists()) > maxTrustLists
 	t.Lists = t.GetLists()[:min(len(t.GetLists()), maxTrustLists)]
 	t.UnguardedPorts = t.GetUnguardedPorts()[:min(len(t.GetUnguardedPorts()), maxServices)]
+	t.AdmittedBalancers = cleanTexts(t.GetAdmittedBalancers(), maxTrustNetworks, maxIdentity)
+	t.AdmissionObstacle = clip(t.GetAdmissionObstacle())
 	for _, l := range t.GetLists() {
 		t.Incomplete = t.GetIncomplete() || len(l.GetNetworks()) > maxTrustNetworks
 		l.Setting, l.Networks = clip(l.GetSetting()), cleanTexts(l.GetNetworks(), maxTrustNetworks, maxIdentity)

@@ -124,6 +124,7 @@ var handlers = []func(*draft, *storev1.Command) *storev1.Result{
 	on((*storev1.Command).GetNoteAuthorityExported, (*draft).noteAuthorityExported),
 	on((*storev1.Command).GetReportRenderer, (*draft).reportRenderer),
 	on((*storev1.Command).GetForgetRenderer, (*draft).forgetRenderer),
+	on((*storev1.Command).GetPutHostAddresses, (*draft).putHostAddresses),
 	on((*storev1.Command).GetNoteBalancer, (*draft).noteBalancer),
 	on((*storev1.Command).GetSetUnproven, (*draft).setUnproven),
 	on((*storev1.Command).GetReportVerifier, (*draft).reportVerifier),

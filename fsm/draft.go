@@ -29,6 +29,7 @@ type draft struct {
 	verifiers    stagedTable[v1.Verifier]
 	acceptances  stagedTable[v1.Acceptance]
 	backups      stagedTable[storev1.Backup]
+	trustedHosts stagedTable[storev1.TrustedHost]
 
 	// recorded has the request results of this entry. trimmed has the results
 	// that were deleted to make room for them.
@@ -72,6 +73,7 @@ func newDraft(m *Machine, base *State, index uint64) *draft {
 		verifiers:    tableVerifiers.stage(txn),
 		acceptances:  tableAcceptances.stage(txn),
 		backups:      tableBackups.stage(txn),
+		trustedHosts: tableTrustedHosts.stage(txn),
 		touched:      map[string]uint32{},
 		recorded:     map[requestKey]*storev1.RequestRecord{},
 	}
@@ -87,5 +89,6 @@ func (d *draft) flush(txn *memdb.Txn) error {
 		d.members.flush(txn), d.topologies.flush(txn), d.removed.flush(txn),
 		d.evicted.flush(txn), d.freezes.flush(txn), d.tokens.flush(txn), d.certificates.flush(txn),
 		d.renderers.flush(txn), d.verifiers.flush(txn), d.acceptances.flush(txn), d.backups.flush(txn),
+		d.trustedHosts.flush(txn),
 	)
 }

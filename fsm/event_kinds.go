@@ -86,6 +86,7 @@ const (
 	EventTokenRevoked        = "token.revoked"
 	EventRendererForgotten   = "renderer.forgotten"
 	eventVerifierForgotten   = "verifier.forgotten"
+	eventHostTrusted         = "host.trusted"
 	eventItemsAccepted       = "doctor.accepted"
 	eventItemsWithdrawn      = "doctor.withdrawn"
 	EventTokenUsed           = "token.used"

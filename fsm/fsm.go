@@ -206,7 +206,7 @@ func (m *Machine) replace(l *loader) error {
 		tableRemoved.replace(txn, l.removed), tableEvicted.replace(txn, l.evicted), tableFreezes.replace(txn, l.freezes),
 		tableTokens.replace(txn, l.tokens), tableCertificates.replace(txn, l.certificates),
 		tableRenderers.replace(txn, l.renderers), tableVerifiers.replace(txn, l.verifiers),
-		tableAcceptances.replace(txn, l.acceptances), tableBackups.replace(txn, l.backups),
+		tableAcceptances.replace(txn, l.acceptances), tableBackups.replace(txn, l.backups), tableTrustedHosts.replace(txn, l.trustedHosts),
 	); err != nil {
 		return err
 	}

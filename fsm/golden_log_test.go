@@ -55,6 +55,8 @@ func goldenLog(t *testing.T) []logEntry {
 	b.mustDo(&storev1.AcceptItems{Acceptances: []*v1.Acceptance{{Item: "on-call", Codes: []string{"NEEDS_PERSON"}, Reason: "tested"}, {Item: "backup", Reason: "tested"}}})
 	b.mustDo(&storev1.WithdrawItems{Items: []string{"backup"}})
 	b.mustDo(&storev1.NoteBackup{Kind: v1.BackupKind_BACKUP_KIND_SNAPSHOT, Address: "192.0.2.9"})
+	b.join(v1.TokenKind_TOKEN_KIND_BALANCER, "lb-4")
+	b.mustClaim("lb-4", "192.0.2.4")
 	b.mustDo(failedRound("office", "node-1", 1))
 	b.mustDo(failedRound("office", "node-1", 2))
 	b.mustDo(failedRound("home", "node-1", 1))

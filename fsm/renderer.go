@@ -161,7 +161,10 @@ func checkRendererAddresses(all []string) error {
 }
 
 func (d *draft) forgetRenderer(c *storev1.ForgetRenderer) *storev1.Result {
-	if d.renderers.get(c.GetName()) == nil {
+	last := d.renderers.get(c.GetName())
+	host := hostLeftBy(last.GetActor(), slice.Map(d.renderers.list(), (*v1.Renderer).GetActor))
+	wasTrusted := d.distrust(v1.TokenKind_TOKEN_KIND_BALANCER, c.GetName(), host) // it may never have reported
+	if last == nil && !wasTrusted {
 		return refused(codeNotFound, reasons.NoRenderer, "name", clip(c.GetName()))
 	}
 	d.renderers.drop(c.GetName())

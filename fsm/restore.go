@@ -41,6 +41,7 @@ type loader struct {
 	renderers    []*v1.Renderer
 	verifiers    []*v1.Verifier
 	acceptances  []*v1.Acceptance
+	trustedHosts []*storev1.TrustedHost
 	backups      []*storev1.Backup
 	seen         map[requestKey]*storev1.RequestRecord
 	lastFloor    string
@@ -195,6 +196,8 @@ func (l *loader) takeAccess(record *storev1.SnapshotRecord, kind protoreflect.Na
 		return appendSorted(&l.acceptances, r.Acceptance, tableAcceptances.key, maxAcceptances)
 	case *storev1.SnapshotRecord_Backup:
 		return appendSorted(&l.backups, r.Backup, tableBackups.key, len(v1.BackupKind_name))
+	case *storev1.SnapshotRecord_TrustedHost:
+		return appendSorted(&l.trustedHosts, r.TrustedHost, tableTrustedHosts.key, maxTrustedHosts)
 	case *storev1.SnapshotRecord_Revocation:
 		return l.takeRevocation(r.Revocation)
 	}

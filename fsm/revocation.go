@@ -51,8 +51,12 @@ func (d *draft) revokeCertificates(c *storev1.RevokeCertificates) *storev1.Resul
 	return &storev1.Result{Changed: true}
 }
 
-// revoke records a revocation. If there are too many, it deletes the oldest revocation.
+// revoke records a revocation, which also ends the trust in a host. If there are too many, it deletes
+// the oldest revocation.
 func (d *draft) revoke(party string) {
+	if host, is := strings.CutPrefix(party, partyHost); is {
+		d.trustedHosts.drop(host)
+	}
 	d.revocations = maps.Clone(d.revocations)
 	if d.revocations == nil {
 		d.revocations = map[string]*v1.Revocation{}

@@ -203,6 +203,11 @@ var additions = map[protoreflect.FullName]need{
 	"roster.store.v1.Command.set_unproven":    {schema: schema.Sixth},
 	"roster.v1.Node.unproven":                 {schema: schema.Sixth},
 
+	"roster.v1.TOKEN_KIND_BALANCER":               {schema: schema.Sixth},
+	"roster.v1.TOKEN_KIND_VERIFIER":               {schema: schema.Sixth},
+	"roster.store.v1.Command.put_host_addresses":  {schema: schema.Sixth},
+	"roster.store.v1.SnapshotRecord.trusted_host": {schema: schema.Sixth},
+
 	"roster.v1.MaintenanceSettings.no_drain":    {schema: schema.Sixth, agents: 6},
 	"roster.v1.MaintenanceSettings.undo":        {schema: schema.Sixth},
 	"roster.v1.MaintenanceNode.undo_cause":      {schema: schema.Sixth},

@@ -166,6 +166,9 @@ func (s *State) walkAccess(put func(*storev1.SnapshotRecord)) {
 	for _, b := range tableBackups.all(s.db.Txn(false)) {
 		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_Backup{Backup: b}})
 	}
+	for _, h := range s.TrustedHosts() {
+		put(&storev1.SnapshotRecord{Record: &storev1.SnapshotRecord_TrustedHost{TrustedHost: h}})
+	}
 }
 
 // Hash returns a hash of the whole state. Members at the same index and with

@@ -23,16 +23,17 @@ type table[T any] struct {
 }
 
 var (
-	tableMembers     = table[v1.Member]{name: "members", key: (*v1.Member).GetId}
-	tableTopologies  = table[v1.TopologyRevision]{name: "topologies", key: topologyKey}
-	tableRemoved     = table[storev1.RemovedNode]{name: "removed", key: removedKey, index: (*storev1.RemovedNode).GetIndex}
-	tableEvicted     = table[evictedID]{name: "evicted", key: evictedKey}
-	tableFreezes     = table[v1.Freeze]{name: "freezes", key: (*v1.Freeze).GetId}
-	tableTokens      = table[storev1.Token]{name: "tokens", key: tokenKey}
-	tableRenderers   = table[v1.Renderer]{name: "renderers", key: (*v1.Renderer).GetName}
-	tableVerifiers   = table[v1.Verifier]{name: "verifiers", key: (*v1.Verifier).GetName}
-	tableAcceptances = table[v1.Acceptance]{name: "acceptances", key: (*v1.Acceptance).GetItem}
-	tableBackups     = table[storev1.Backup]{name: "backups", key: backupKey}
+	tableMembers      = table[v1.Member]{name: "members", key: (*v1.Member).GetId}
+	tableTopologies   = table[v1.TopologyRevision]{name: "topologies", key: topologyKey}
+	tableRemoved      = table[storev1.RemovedNode]{name: "removed", key: removedKey, index: (*storev1.RemovedNode).GetIndex}
+	tableEvicted      = table[evictedID]{name: "evicted", key: evictedKey}
+	tableFreezes      = table[v1.Freeze]{name: "freezes", key: (*v1.Freeze).GetId}
+	tableTokens       = table[storev1.Token]{name: "tokens", key: tokenKey}
+	tableRenderers    = table[v1.Renderer]{name: "renderers", key: (*v1.Renderer).GetName}
+	tableVerifiers    = table[v1.Verifier]{name: "verifiers", key: (*v1.Verifier).GetName}
+	tableAcceptances  = table[v1.Acceptance]{name: "acceptances", key: (*v1.Acceptance).GetItem}
+	tableBackups      = table[storev1.Backup]{name: "backups", key: backupKey}
+	tableTrustedHosts = table[storev1.TrustedHost]{name: "trusted_hosts", key: (*storev1.TrustedHost).GetName}
 	// tableCertificates has the certificates that expire soon.
 	tableCertificates = table[v1.ExpiringCertificate]{name: "certificates", key: (*v1.ExpiringCertificate).GetIdentity}
 )
@@ -78,6 +79,7 @@ func newDB() *memdb.MemDB {
 		tableMembers.schema(), tableTopologies.schema(), tableRemoved.schema(),
 		tableEvicted.schema(), tableFreezes.schema(), tableTokens.schema(), tableCertificates.schema(),
 		tableRenderers.schema(), tableVerifiers.schema(), tableAcceptances.schema(), tableBackups.schema(),
+		tableTrustedHosts.schema(),
 	} {
 		schema.Tables[t.Name] = t
 	}

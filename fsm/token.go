@@ -67,7 +67,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	switch {
 	case len(hash) != 32:
 		return invalid(errors.New("the hash of the token's secret must have 32 bytes"))
-	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER && kind != v1.TokenKind_TOKEN_KIND_VIEWER:
+	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER && !IsForHost(kind):
 		return invalid(errors.New("a join token must be for agents, members or viewers"))
 	case asked.GetUses() == 0 || asked.GetUses() > maxTokenUses:
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))
@@ -123,6 +123,11 @@ func (d *draft) useToken(c *storev1.UseToken) *storev1.Result {
 	}
 	if node := d.nodes.get(c.GetName()); agent && live(node) {
 		return refused(codeAlreadyExists, reasons.NodeInUse, "node", node.GetId(), "address", node.GetAddress())
+	}
+	if IsForHost(c.GetKind()) {
+		if refusal := d.admitHost(c.GetName(), c.GetKind()); refusal != nil {
+			return refusal
+		}
 	}
 	after := proto.CloneOf(before)
 	after.Token.Used++

@@ -164,7 +164,10 @@ func checkVerifyDuration(what string, d *durationpb.Duration) error {
 }
 
 func (d *draft) forgetVerifier(c *storev1.ForgetVerifier) *storev1.Result {
-	if d.verifiers.get(c.GetName()) == nil {
+	last := d.verifiers.get(c.GetName())
+	host := hostLeftBy(last.GetActor(), slice.Map(d.verifiers.list(), (*v1.Verifier).GetActor))
+	wasTrusted := d.distrust(v1.TokenKind_TOKEN_KIND_VERIFIER, c.GetName()+VerifierSuffix, host) // it may never have reported
+	if last == nil && !wasTrusted {
 		return refused(codeNotFound, reasons.NoVerifier, "verifier", clip(c.GetName()))
 	}
 	d.verifiers.drop(c.GetName())

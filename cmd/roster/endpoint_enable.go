@@ -26,7 +26,7 @@ func newEndpointEnable(sh *shell) *cobra.Command {
 		Use:   "enable haproxy|nginx TOKEN [-- FLAGS]",
 		Short: "Keep the config of this host's balancer current, now and after each boot",
 		Long: `Let Roster keep the config of a balancer current. Run this command on the balancer's host.
-First create TOKEN with "roster token create viewer".
+First create TOKEN with "roster token create balancer".
 
 ` + tokenHelp + `
 
@@ -45,7 +45,7 @@ FLAGS are flags of "roster endpoint render". The command saves them in ` + rende
 			if err != nil {
 				return err
 			}
-			token, err := sh.parseToken(cmd.Context(), args[1], identity.Viewer)
+			token, err := sh.parseToken(cmd.Context(), args[1], identity.Balancer)
 			if err != nil {
 				return err
 			}

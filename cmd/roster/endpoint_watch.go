@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"roster/client"
+	"roster/cmd/internal/announce"
 	"roster/cmd/internal/connect"
 	"roster/internal/render"
 )
@@ -47,6 +48,9 @@ func (r *renderer) follow(ctx context.Context, link *connect.Link, log *renderLo
 	defer reporting.Wait()
 	defer cancel()
 	reporting.Go(func() { r.keepReporting(limited, link, log.Logger) })
+	if r.reporter.Name != "" {
+		reporting.Go(func() { announce.ThisHost().Keep(limited, link, log.Logger) })
+	}
 	r.chosen().Watch(limited, link, func(file render.File, err error) {
 		var result render.Result
 		if err == nil {

@@ -30,25 +30,27 @@ func newTokenCreate(sh *shell) *cobra.Command {
 	var lasts time.Duration
 	var uses uint32
 	cmd := &cobra.Command{
-		Use:   "create agent|member|viewer",
+		Use:   "create agent|member|balancer|verifier|viewer",
 		Short: "Create a join token",
 		Long: `Create a join token and print it. You cannot print it again later, because the cluster stores
 only its hash. Give the token to one of these commands on the new host:
 
-    agent   "roster agent join", on a mail host
-    member  "roster join", on the host of a new member
-    viewer  "roster endpoint enable" on a balancer, or "roster verify enable"`,
+    agent     "roster agent join", on a mail host
+    member    "roster join", on the host of a new member
+    balancer  "roster endpoint enable"; the nodes then let that host name any client's address
+    verifier  "roster verify enable"; Stalwart then does not ban that host
+    viewer    either of the last two commands, for a host that the nodes must not trust`,
 		Example: `  roster token create agent --uses 20 --expires 24h
   roster token create member`,
 		Args:      arguments(1, 1),
-		ValidArgs: []string{string(identity.Agent), string(identity.Member), string(identity.Viewer)},
+		ValidArgs: []string{string(identity.Agent), string(identity.Member), string(identity.Balancer), string(identity.Verifier), string(identity.Viewer)},
 	}
 	cmd.Flags().Uint32Var(&uses, "uses", 1, "`number` of times that the token can be used")
 	cmd.Flags().DurationVar(&lasts, "expires", tokenLifetime, "how long the token can be used: a `duration` such as 24h")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
-		if _, known := tokenKinds[role]; !known {
-			return exit.Usagef("a token is for an agent, a member or a viewer, not for %q", args[0])
+		if role.TokenKind() == v1.TokenKind_TOKEN_KIND_UNSPECIFIED {
+			return exit.Usagef("a token is for an agent, a member, a balancer, a verifier or a viewer, not for %q", args[0])
 		}
 		if lasts <= 0 {
 			return exit.Usagef("--expires must be a duration such as 24h")
@@ -69,16 +71,10 @@ only its hash. Give the token to one of these commands on the new host:
 // tokenLifetime is how long a token can be used by default.
 const tokenLifetime = time.Hour
 
-var tokenKinds = map[identity.Role]v1.TokenKind{
-	identity.Agent:  v1.TokenKind_TOKEN_KIND_AGENT,
-	identity.Member: v1.TokenKind_TOKEN_KIND_MEMBER,
-	identity.Viewer: v1.TokenKind_TOKEN_KIND_VIEWER,
-}
-
 func createToken(ctx context.Context, sh *shell, link *connect.Link, role identity.Role, uses uint32, lasts time.Duration) (*filev1.CreatedToken, error) {
 	secret, hash := identity.NewSecret()
 	response, err := call(ctx, sh, v1.NewAuthorityServiceClient(link).CreateToken, &v1.CreateTokenRequest{
-		RequestId: link.RequestID(), Kind: tokenKinds[role], Uses: uses, Lifetime: durationpb.New(lasts), SecretHash: hash,
+		RequestId: link.RequestID(), Kind: role.TokenKind(), Uses: uses, Lifetime: durationpb.New(lasts), SecretHash: hash,
 	})
 	if err != nil {
 		return nil, err
@@ -99,6 +95,8 @@ func tokenCommand(role identity.Role) string {
 		return "roster agent join - --start"
 	case identity.Member:
 		return "roster join - --start"
+	case identity.Verifier:
+		return "roster verify enable - -- --user ADDRESS --password-file FILE"
 	}
 	return "roster endpoint enable haproxy -"
 }

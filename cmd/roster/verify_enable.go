@@ -14,6 +14,7 @@ import (
 
 	"roster/client/identity"
 	"roster/cmd/internal/exit"
+	"roster/fsm"
 )
 
 func newVerifyEnable(sh *shell) *cobra.Command {
@@ -21,7 +22,7 @@ func newVerifyEnable(sh *shell) *cobra.Command {
 		Use:   "enable [TOKEN] -- FLAGS",
 		Short: "Test mail from this host, now and after each boot",
 		Long: `Run "roster verify --watch" on this host, now and after each boot. First create TOKEN with
-"roster token create viewer".
+"roster token create verifier".
 
 ` + tokenHelp + `
 
@@ -108,15 +109,15 @@ func lastingPath(path string) (string, error) {
 func joinVerifier(ctx context.Context, sh *shell, tokens []string, name string) error {
 	if len(tokens) == 0 {
 		if _, err := identity.In(verifyUnit.userFolder()).Leaf(); err != nil {
-			return fmt.Errorf("the unit has no certificate: %w\n  fix: run `roster token create viewer`, and give - before --, so that the command asks for the token", err)
+			return fmt.Errorf("the unit has no certificate: %w\n  fix: run `roster token create verifier`, and give - before --, so that the command asks for the token", err)
 		}
 		return nil
 	}
-	token, err := sh.parseToken(ctx, tokens[0], identity.Viewer)
+	token, err := sh.parseToken(ctx, tokens[0], identity.Verifier)
 	if err != nil {
 		return err
 	}
-	return verifyUnit.join(ctx, sh, token, name+"-verify") // a renderer on this host has the plain name
+	return verifyUnit.join(ctx, sh, token, name+fsm.VerifierSuffix)
 }
 
 // startVerifier makes one round, and then starts the unit. Flags that test nothing do not replace those in force.

@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"log/slog"
+	"sync"
 
+	"roster/cmd/internal/announce"
+	"roster/cmd/internal/connect"
 	"roster/internal/verify"
 )
 
@@ -19,8 +22,18 @@ func (v *verifier) keepVerifying(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		watch.RunFor(ctx, link, reconnectEvery)
+		verifyOver(ctx, watch, link)
 		link.Close()
 	}
 	return nil
+}
+
+// verifyOver continues a watch for reconnectEvery, and keeps this host's addresses known meanwhile.
+func verifyOver(ctx context.Context, watch *verify.Watch, link *connect.Link) {
+	ctx, cancel := context.WithCancel(ctx)
+	var announcing sync.WaitGroup
+	defer announcing.Wait()
+	defer cancel()
+	announcing.Go(func() { announce.ThisHost().Keep(ctx, link, watch.Log) })
+	watch.RunFor(ctx, link, reconnectEvery)
 }

@@ -21,7 +21,7 @@ const (
 	theBalancer = `the balancer{{with .name}} {{.}}{{end}}`
 	// ofRisk is followed by what happens, or would happen, on these nodes.
 	ofRisk      = theBalancer + ` {{if .left_out}}does not offer{{else}}offers{{end}} {{list .backends}} on {{list .nodes}}`
-	setUpHeader = "run `roster agent proxy-header` on each of these nodes (with --balancer, unless the join had that flag)"
+	setUpHeader = "run `roster agent proxy-header` on each of these nodes (with --balancer, unless the nodes know the balancer)"
 	// sendHeader is for a risk, which may be that of a template.
 	sendHeader   = setUpHeader + "{{if .template}}, and let the template send the header to each server that has .Proxy{{end}}"
 	ifRoutesMail = "{{if .smtp}}; if each MTA passes a message to the host with its mailbox, write `routes_mail: true` in the agents' configs instead{{end}}"

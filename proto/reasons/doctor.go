@@ -79,8 +79,8 @@ var doctorTexts = map[string]string{
 		`{{else if eq .step "survive"}}make the changes that this command suggests` +
 		`{{else if eq .step "spare"}}let a spare serve once, while {{.node}} is drained` +
 		"{{else if eq .step \"domains\"}}give smtp-outbound your `domains` in the topology's file, and apply it" +
-		"{{else if eq .step \"balancer\"}}on a balancer's host, with a token of `roster token create viewer`" +
-		"{{else if eq .step \"verifier\"}}on a host that is not a node, with a token of `roster token create viewer`" +
+		"{{else if eq .step \"balancer\"}}on a balancer's host, with a token of `roster token create balancer`" +
+		"{{else if eq .step \"verifier\"}}on a host that is not a node, with a token of `roster token create verifier`" +
 		`{{else if eq .step "via"}}on the verifier's host, with its other flags` +
 		`{{else}}repair what this command names{{end}}`,
 	NoSuchItem:      "the checklist has no item {{.item}}; fix: `roster doctor` shows the names",

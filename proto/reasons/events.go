@@ -103,6 +103,7 @@ var kindTexts = map[string]string{
 	"fence.done":                  `{{.node}} was powered off`,
 	"fence.failed":                `{{.node}} could not be powered off`,
 	"fence.confirmed":             `an operator stated that {{.node}} is powered off`,
+	"host.trusted":                `The nodes know the {{.kind}} {{.name}} by {{with .addresses}}{{list .}}{{else}}no address{{end}}`,
 	"renderer.forgotten":          `Roster no longer expects reports from the balancer {{.name}}`,
 	"verifier.forgotten":          `Roster no longer expects reports from the verifier {{.verifier}}`,
 	"sessions.rebalancing":        `Roster begins to end quiet sessions of {{.service}}{{with .store}} (store {{.}}){{end}} on {{list .nodes}}`,

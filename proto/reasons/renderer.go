@@ -11,6 +11,7 @@ const (
 	BalancerHolds       = "BALANCER_HOLDS"
 	RendererExists      = "RENDERER_EXISTS"
 	RendererOfOtherHost = "RENDERER_OF_OTHER_HOST"
+	HostIsTrusted       = "HOST_IS_TRUSTED"
 	NoRenderer          = "NO_SUCH_RENDERER"
 )
 
@@ -38,6 +39,7 @@ var rendererTexts = map[string]string{
 	BalancerHolds: "the drain of {{.service}} on {{.node}} waits, because the balancer {{.name}} " +
 		"{{if .old_config}}may have an old config{{else}}can use no other node for it{{end}}; fix: repair the fault that `roster status` names for it" + ifRendererIsGone,
 	RendererExists:      "{{.identity}} already uses the balancer name {{.name}}; fix: choose another --name, or run `roster endpoint forget {{.name}}`",
+	HostIsTrusted:       "the name {{.name}} belongs to a host that has joined with another kind of token; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
 	RendererOfOtherHost: "another host has joined as {{.name}}; fix: choose another --name, or run `roster certs revoke {{.party}}` if that host no longer exists",
 	NoRenderer:          `no balancer has reported with the name {{.name}}`,
 }

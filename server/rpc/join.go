@@ -49,9 +49,11 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 	if err := c.revokeFormer(ctx, r, request.Identity); err != nil {
 		return nil, err
 	}
-	if request.Proven, err = c.useToken(ctx, r); err != nil {
+	used, err := c.useToken(ctx, r)
+	if err != nil {
 		return nil, err
 	}
+	request.Proven = party.JoinedAt(r.GetKind(), used)
 	certificate, err := c.sign(ctx, request)
 	if err != nil {
 		return nil, err
@@ -69,13 +71,12 @@ func (c *Certificates) Join(ctx context.Context, r *v1.JoinRequest) (*v1.JoinRes
 // joinRequest returns the certificate that r asks for, or an error if r is malformed.
 func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 	request := authority.Request{Identity: identity.Identity{Cluster: cluster, Role: identity.Agent, Name: r.GetName()}, PublicKey: r.GetPublicKey()}
-	switch r.GetKind() {
-	case v1.TokenKind_TOKEN_KIND_MEMBER:
+	switch {
+	case r.GetKind() == v1.TokenKind_TOKEN_KIND_MEMBER:
 		request.Identity.Role, request.Hosts = identity.Member, r.GetHosts()
-	case v1.TokenKind_TOKEN_KIND_VIEWER:
+	case fsm.IsForHost(r.GetKind()):
 		// The prefix keeps a host from taking a person's name, and with it the revocations.
 		request.Identity.Role, request.Identity.Name = identity.Viewer, identity.HostPrefix+r.GetName()
-	default:
 	}
 	if err := request.Validate(); err != nil {
 		return request, rpcerror.Invalid("%s", err)
@@ -101,7 +102,7 @@ func (c *Certificates) checkToken(ctx context.Context, r *v1.JoinRequest) error 
 		return toStatus(err)
 	}
 	switch refusal := c.refuseToken(r); {
-	case refusal == nil && r.GetKind() == v1.TokenKind_TOKEN_KIND_VIEWER:
+	case refusal == nil && fsm.IsForHost(r.GetKind()):
 		return c.checkHostName(ctx, r)
 	case refusal == nil:
 		return checkJoining(c.Machine.State(), r)

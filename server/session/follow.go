@@ -136,6 +136,7 @@ type common struct {
 	domains     func() review.Domains
 	badFiles    func() map[string][]string
 	granted     func() []string
+	callers     func() *v1.Callers
 	mayEvenOut  func() map[health.Group]bool
 }
 
@@ -153,6 +154,7 @@ func (h *Hub) commonNow() *common {
 	next.domains = sync.OnceValue(func() review.Domains { return review.FailingDomains(state.Nodes()) })
 	next.badFiles = sync.OnceValue(func() map[string][]string { return badFiles(state.Nodes()) })
 	next.granted = sync.OnceValue(func() []string { return grantedNodes(state) })
+	next.callers = sync.OnceValue(func() *v1.Callers { return callersIn(state) })
 	next.mayEvenOut = sync.OnceValue(func() map[health.Group]bool { return groupsWithoutHold(state, state.Later(h.cfg.Clock())) })
 	if last != nil && last.authorities == next.authorities {
 		next.trust = last.trust

@@ -174,6 +174,7 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
 	c.acked.Drained, c.acked.WorkTime = isDrained(n), health.WorkTime(n)
 	c.acked.FailingDomains = all.domains().For(n)
+	c.acked.Callers = all.callers()
 	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)
 	if c.watchChanged(all) {

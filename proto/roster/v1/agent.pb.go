@@ -901,7 +901,9 @@ type HeartbeatAck struct {
 	// The newest Unproven.change_time of the node with in_place, or null. For a new
 	// value, the agent forgets earlier sessions and runs its checks at once; see
 	// ServiceReport.checked_work_time.
-	WorkTime      *timestamppb.Timestamp `protobuf:"bytes,92,opt,name=work_time,json=workTime,proto3" json:"work_time,omitempty"`
+	WorkTime *timestamppb.Timestamp `protobuf:"bytes,92,opt,name=work_time,json=workTime,proto3" json:"work_time,omitempty"`
+	// Null before schema 6.
+	Callers       *Callers `protobuf:"bytes,93,opt,name=callers,proto3" json:"callers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1160,6 +1162,84 @@ func (x *HeartbeatAck) GetWorkTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *HeartbeatAck) GetCallers() *Callers {
+	if x != nil {
+		return x.Callers
+	}
+	return nil
+}
+
+// Callers has the IP addresses of the hosts that have joined as a balancer or a
+// verifier. Both lists are sorted.
+type Callers struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Balancers []string               `protobuf:"bytes,1,rep,name=balancers,proto3" json:"balancers,omitempty"`
+	Verifiers []string               `protobuf:"bytes,2,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	// Those of the member's state. An agent ignores the lists of an older state.
+	Epoch         uint64 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Index         uint64 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Callers) Reset() {
+	*x = Callers{}
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Callers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Callers) ProtoMessage() {}
+
+func (x *Callers) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Callers.ProtoReflect.Descriptor instead.
+func (*Callers) Descriptor() ([]byte, []int) {
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Callers) GetBalancers() []string {
+	if x != nil {
+		return x.Balancers
+	}
+	return nil
+}
+
+func (x *Callers) GetVerifiers() []string {
+	if x != nil {
+		return x.Verifiers
+	}
+	return nil
+}
+
+func (x *Callers) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Callers) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // PortWatch has all ports that one agent tests.
 type PortWatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1170,7 +1250,7 @@ type PortWatch struct {
 
 func (x *PortWatch) Reset() {
 	*x = PortWatch{}
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1262,7 @@ func (x *PortWatch) String() string {
 func (*PortWatch) ProtoMessage() {}
 
 func (x *PortWatch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[8]
+	mi := &file_roster_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1275,7 @@ func (x *PortWatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PortWatch.ProtoReflect.Descriptor instead.
 func (*PortWatch) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PortWatch) GetPorts() []*WatchedPort {
@@ -1219,7 +1299,7 @@ type WatchedPort struct {
 
 func (x *WatchedPort) Reset() {
 	*x = WatchedPort{}
-	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1231,7 +1311,7 @@ func (x *WatchedPort) String() string {
 func (*WatchedPort) ProtoMessage() {}
 
 func (x *WatchedPort) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[9]
+	mi := &file_roster_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1244,7 +1324,7 @@ func (x *WatchedPort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchedPort.ProtoReflect.Descriptor instead.
 func (*WatchedPort) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WatchedPort) GetNode() string {
@@ -1289,7 +1369,7 @@ type SessionOrder struct {
 
 func (x *SessionOrder) Reset() {
 	*x = SessionOrder{}
-	mi := &file_roster_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1301,7 +1381,7 @@ func (x *SessionOrder) String() string {
 func (*SessionOrder) ProtoMessage() {}
 
 func (x *SessionOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[10]
+	mi := &file_roster_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1314,7 +1394,7 @@ func (x *SessionOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionOrder.ProtoReflect.Descriptor instead.
 func (*SessionOrder) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SessionOrder) GetService() string {
@@ -1374,7 +1454,7 @@ type RefusedService struct {
 
 func (x *RefusedService) Reset() {
 	*x = RefusedService{}
-	mi := &file_roster_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1466,7 @@ func (x *RefusedService) String() string {
 func (*RefusedService) ProtoMessage() {}
 
 func (x *RefusedService) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_agent_proto_msgTypes[11]
+	mi := &file_roster_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1479,7 @@ func (x *RefusedService) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedService.ProtoReflect.Descriptor instead.
 func (*RefusedService) Descriptor() ([]byte, []int) {
-	return file_roster_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_roster_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RefusedService) GetService() string {
@@ -1509,7 +1589,7 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"no_restart\x18\x04 \x01(\bR\tnoRestart\x12H\n" +
 	"\x12remaining_duration\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\x11remainingDuration\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\x83\r\n" +
+	"expireTime\"\xb1\r\n" +
 	"\fHeartbeatAck\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
@@ -1547,7 +1627,8 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05watch\x18Z \x01(\v2\x14.roster.v1.PortWatchR\x05watch\x12\x1f\n" +
 	"\vawaits_test\x18[ \x03(\tR\n" +
 	"awaitsTest\x127\n" +
-	"\twork_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\bworkTime\x1a:\n" +
+	"\twork_time\x18\\ \x01(\v2\x1a.google.protobuf.TimestampR\bworkTime\x12,\n" +
+	"\acallers\x18] \x01(\v2\x12.roster.v1.CallersR\acallers\x1a:\n" +
 	"\fWeightsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a@\n" +
@@ -1556,7 +1637,12 @@ const file_roster_v1_agent_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a;\n" +
 	"\rCoveringEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"9\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"q\n" +
+	"\aCallers\x12\x1c\n" +
+	"\tbalancers\x18\x01 \x03(\tR\tbalancers\x12\x1c\n" +
+	"\tverifiers\x18\x02 \x03(\tR\tverifiers\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"9\n" +
 	"\tPortWatch\x12,\n" +
 	"\x05ports\x18\x01 \x03(\v2\x16.roster.v1.WatchedPortR\x05ports\"j\n" +
 	"\vWatchedPort\x12\x12\n" +
@@ -1589,7 +1675,7 @@ func file_roster_v1_agent_proto_rawDescGZIP() []byte {
 	return file_roster_v1_agent_proto_rawDescData
 }
 
-var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_roster_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_roster_v1_agent_proto_goTypes = []any{
 	(*SessionRequest)(nil),        // 0: roster.v1.SessionRequest
 	(*Hello)(nil),                 // 1: roster.v1.Hello
@@ -1599,77 +1685,79 @@ var file_roster_v1_agent_proto_goTypes = []any{
 	(*AssignmentSet)(nil),         // 5: roster.v1.AssignmentSet
 	(*FrozenServices)(nil),        // 6: roster.v1.FrozenServices
 	(*HeartbeatAck)(nil),          // 7: roster.v1.HeartbeatAck
-	(*PortWatch)(nil),             // 8: roster.v1.PortWatch
-	(*WatchedPort)(nil),           // 9: roster.v1.WatchedPort
-	(*SessionOrder)(nil),          // 10: roster.v1.SessionOrder
-	(*RefusedService)(nil),        // 11: roster.v1.RefusedService
-	nil,                           // 12: roster.v1.Welcome.UserGroupingsEntry
-	nil,                           // 13: roster.v1.HeartbeatAck.WeightsEntry
-	nil,                           // 14: roster.v1.HeartbeatAck.NormalWeightsEntry
-	nil,                           // 15: roster.v1.HeartbeatAck.CoveringEntry
-	(*NodeClaims)(nil),            // 16: roster.v1.NodeClaims
-	(*ServiceReport)(nil),         // 17: roster.v1.ServiceReport
-	(*Figures)(nil),               // 18: roster.v1.Figures
-	(*DaemonReport)(nil),          // 19: roster.v1.DaemonReport
-	(*durationpb.Duration)(nil),   // 20: google.protobuf.Duration
-	(*Revocation)(nil),            // 21: roster.v1.Revocation
-	(*Assignment)(nil),            // 22: roster.v1.Assignment
-	(*SetVersion)(nil),            // 23: roster.v1.SetVersion
-	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-	(*StoreAnswer)(nil),           // 25: roster.v1.StoreAnswer
-	(*QueueMove)(nil),             // 26: roster.v1.QueueMove
-	(*QueueHandover)(nil),         // 27: roster.v1.QueueHandover
-	(*QueueSource)(nil),           // 28: roster.v1.QueueSource
-	(*UserTable)(nil),             // 29: roster.v1.UserTable
-	(*FailingDomain)(nil),         // 30: roster.v1.FailingDomain
-	(*Endpoint)(nil),              // 31: roster.v1.Endpoint
-	(Grouping)(0),                 // 32: roster.v1.Grouping
+	(*Callers)(nil),               // 8: roster.v1.Callers
+	(*PortWatch)(nil),             // 9: roster.v1.PortWatch
+	(*WatchedPort)(nil),           // 10: roster.v1.WatchedPort
+	(*SessionOrder)(nil),          // 11: roster.v1.SessionOrder
+	(*RefusedService)(nil),        // 12: roster.v1.RefusedService
+	nil,                           // 13: roster.v1.Welcome.UserGroupingsEntry
+	nil,                           // 14: roster.v1.HeartbeatAck.WeightsEntry
+	nil,                           // 15: roster.v1.HeartbeatAck.NormalWeightsEntry
+	nil,                           // 16: roster.v1.HeartbeatAck.CoveringEntry
+	(*NodeClaims)(nil),            // 17: roster.v1.NodeClaims
+	(*ServiceReport)(nil),         // 18: roster.v1.ServiceReport
+	(*Figures)(nil),               // 19: roster.v1.Figures
+	(*DaemonReport)(nil),          // 20: roster.v1.DaemonReport
+	(*durationpb.Duration)(nil),   // 21: google.protobuf.Duration
+	(*Revocation)(nil),            // 22: roster.v1.Revocation
+	(*Assignment)(nil),            // 23: roster.v1.Assignment
+	(*SetVersion)(nil),            // 24: roster.v1.SetVersion
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(*StoreAnswer)(nil),           // 26: roster.v1.StoreAnswer
+	(*QueueMove)(nil),             // 27: roster.v1.QueueMove
+	(*QueueHandover)(nil),         // 28: roster.v1.QueueHandover
+	(*QueueSource)(nil),           // 29: roster.v1.QueueSource
+	(*UserTable)(nil),             // 30: roster.v1.UserTable
+	(*FailingDomain)(nil),         // 31: roster.v1.FailingDomain
+	(*Endpoint)(nil),              // 32: roster.v1.Endpoint
+	(Grouping)(0),                 // 33: roster.v1.Grouping
 }
 var file_roster_v1_agent_proto_depIdxs = []int32{
 	1,  // 0: roster.v1.SessionRequest.hello:type_name -> roster.v1.Hello
 	2,  // 1: roster.v1.SessionRequest.heartbeat:type_name -> roster.v1.Heartbeat
-	16, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
-	17, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
-	18, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
-	19, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
+	17, // 2: roster.v1.Hello.claims:type_name -> roster.v1.NodeClaims
+	18, // 3: roster.v1.Heartbeat.reports:type_name -> roster.v1.ServiceReport
+	19, // 4: roster.v1.Heartbeat.figures:type_name -> roster.v1.Figures
+	20, // 5: roster.v1.Heartbeat.daemons:type_name -> roster.v1.DaemonReport
 	4,  // 6: roster.v1.SessionResponse.welcome:type_name -> roster.v1.Welcome
 	5,  // 7: roster.v1.SessionResponse.set:type_name -> roster.v1.AssignmentSet
 	7,  // 8: roster.v1.SessionResponse.ack:type_name -> roster.v1.HeartbeatAck
-	20, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
-	21, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
-	12, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
-	22, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
+	21, // 9: roster.v1.Welcome.heartbeat_interval:type_name -> google.protobuf.Duration
+	22, // 10: roster.v1.Welcome.revoked_members:type_name -> roster.v1.Revocation
+	13, // 11: roster.v1.Welcome.user_groupings:type_name -> roster.v1.Welcome.UserGroupingsEntry
+	23, // 12: roster.v1.AssignmentSet.assignments:type_name -> roster.v1.Assignment
 	6,  // 13: roster.v1.AssignmentSet.freezes:type_name -> roster.v1.FrozenServices
-	23, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
-	20, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
-	24, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
-	21, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
-	11, // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
-	13, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
-	14, // 20: roster.v1.HeartbeatAck.normal_weights:type_name -> roster.v1.HeartbeatAck.NormalWeightsEntry
-	25, // 21: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
-	26, // 22: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
-	27, // 23: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
-	28, // 24: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
-	29, // 25: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
-	24, // 26: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
-	30, // 27: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
-	10, // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
-	15, // 29: roster.v1.HeartbeatAck.covering:type_name -> roster.v1.HeartbeatAck.CoveringEntry
-	8,  // 30: roster.v1.HeartbeatAck.watch:type_name -> roster.v1.PortWatch
-	24, // 31: roster.v1.HeartbeatAck.work_time:type_name -> google.protobuf.Timestamp
-	9,  // 32: roster.v1.PortWatch.ports:type_name -> roster.v1.WatchedPort
-	31, // 33: roster.v1.WatchedPort.endpoint:type_name -> roster.v1.Endpoint
-	20, // 34: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
-	20, // 35: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
-	32, // 36: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
-	0,  // 37: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
-	3,  // 38: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
-	38, // [38:39] is the sub-list for method output_type
-	37, // [37:38] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	24, // 14: roster.v1.AssignmentSet.supersedes:type_name -> roster.v1.SetVersion
+	21, // 15: roster.v1.FrozenServices.remaining_duration:type_name -> google.protobuf.Duration
+	25, // 16: roster.v1.FrozenServices.expire_time:type_name -> google.protobuf.Timestamp
+	22, // 17: roster.v1.HeartbeatAck.revoked_members:type_name -> roster.v1.Revocation
+	12, // 18: roster.v1.HeartbeatAck.refused:type_name -> roster.v1.RefusedService
+	14, // 19: roster.v1.HeartbeatAck.weights:type_name -> roster.v1.HeartbeatAck.WeightsEntry
+	15, // 20: roster.v1.HeartbeatAck.normal_weights:type_name -> roster.v1.HeartbeatAck.NormalWeightsEntry
+	26, // 21: roster.v1.HeartbeatAck.store_answers:type_name -> roster.v1.StoreAnswer
+	27, // 22: roster.v1.HeartbeatAck.queue_move:type_name -> roster.v1.QueueMove
+	28, // 23: roster.v1.HeartbeatAck.queue_target:type_name -> roster.v1.QueueHandover
+	29, // 24: roster.v1.HeartbeatAck.queue_sources:type_name -> roster.v1.QueueSource
+	30, // 25: roster.v1.HeartbeatAck.user_table:type_name -> roster.v1.UserTable
+	25, // 26: roster.v1.HeartbeatAck.failure_time:type_name -> google.protobuf.Timestamp
+	31, // 27: roster.v1.HeartbeatAck.failing_domains:type_name -> roster.v1.FailingDomain
+	11, // 28: roster.v1.HeartbeatAck.session_orders:type_name -> roster.v1.SessionOrder
+	16, // 29: roster.v1.HeartbeatAck.covering:type_name -> roster.v1.HeartbeatAck.CoveringEntry
+	9,  // 30: roster.v1.HeartbeatAck.watch:type_name -> roster.v1.PortWatch
+	25, // 31: roster.v1.HeartbeatAck.work_time:type_name -> google.protobuf.Timestamp
+	8,  // 32: roster.v1.HeartbeatAck.callers:type_name -> roster.v1.Callers
+	10, // 33: roster.v1.PortWatch.ports:type_name -> roster.v1.WatchedPort
+	32, // 34: roster.v1.WatchedPort.endpoint:type_name -> roster.v1.Endpoint
+	21, // 35: roster.v1.SessionOrder.idle_duration:type_name -> google.protobuf.Duration
+	21, // 36: roster.v1.RefusedService.end_after_duration:type_name -> google.protobuf.Duration
+	33, // 37: roster.v1.Welcome.UserGroupingsEntry.value:type_name -> roster.v1.Grouping
+	0,  // 38: roster.v1.AgentService.Session:input_type -> roster.v1.SessionRequest
+	3,  // 39: roster.v1.AgentService.Session:output_type -> roster.v1.SessionResponse
+	39, // [39:40] is the sub-list for method output_type
+	38, // [38:39] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_agent_proto_init() }
@@ -1700,7 +1788,7 @@ func file_roster_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_agent_proto_rawDesc), len(file_roster_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1415,6 +1415,116 @@ func (x *ReportRendererResponse) GetInterval() *durationpb.Duration {
 	return nil
 }
 
+// The IP addresses of the caller's host. Members ignore loopback and link-local ones.
+type ReportAddressesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Those from which it connects to the nodes now. At most 16.
+	Sources []string `protobuf:"bytes,1,rep,name=sources,proto3" json:"sources,omitempty"`
+	// All that it has. An earlier source stays known while it is among them.
+	Own           []string `protobuf:"bytes,2,rep,name=own,proto3" json:"own,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAddressesRequest) Reset() {
+	*x = ReportAddressesRequest{}
+	mi := &file_roster_v1_backend_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAddressesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAddressesRequest) ProtoMessage() {}
+
+func (x *ReportAddressesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAddressesRequest.ProtoReflect.Descriptor instead.
+func (*ReportAddressesRequest) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ReportAddressesRequest) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *ReportAddressesRequest) GetOwn() []string {
+	if x != nil {
+		return x.Own
+	}
+	return nil
+}
+
+// What the nodes learn about the caller's host.
+type ReportAddressesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// That of a balancer or a verifier. Not set for any other caller.
+	Kind TokenKind `protobuf:"varint,1,opt,name=kind,proto3,enum=roster.v1.TokenKind" json:"kind,omitempty"`
+	// Sorted. A verifier also has the address that the member sees.
+	Addresses     []string `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportAddressesResponse) Reset() {
+	*x = ReportAddressesResponse{}
+	mi := &file_roster_v1_backend_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportAddressesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportAddressesResponse) ProtoMessage() {}
+
+func (x *ReportAddressesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_v1_backend_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportAddressesResponse.ProtoReflect.Descriptor instead.
+func (*ReportAddressesResponse) Descriptor() ([]byte, []int) {
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ReportAddressesResponse) GetKind() TokenKind {
+	if x != nil {
+		return x.Kind
+	}
+	return TokenKind_TOKEN_KIND_UNSPECIFIED
+}
+
+func (x *ReportAddressesResponse) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 // The renderer to forget.
 type ForgetRendererRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1426,7 +1536,7 @@ type ForgetRendererRequest struct {
 
 func (x *ForgetRendererRequest) Reset() {
 	*x = ForgetRendererRequest{}
-	mi := &file_roster_v1_backend_proto_msgTypes[14]
+	mi := &file_roster_v1_backend_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +1548,7 @@ func (x *ForgetRendererRequest) String() string {
 func (*ForgetRendererRequest) ProtoMessage() {}
 
 func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[14]
+	mi := &file_roster_v1_backend_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +1561,7 @@ func (x *ForgetRendererRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererRequest.ProtoReflect.Descriptor instead.
 func (*ForgetRendererRequest) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{14}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForgetRendererRequest) GetRequestId() string {
@@ -1478,7 +1588,7 @@ type ForgetRendererResponse struct {
 
 func (x *ForgetRendererResponse) Reset() {
 	*x = ForgetRendererResponse{}
-	mi := &file_roster_v1_backend_proto_msgTypes[15]
+	mi := &file_roster_v1_backend_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1490,7 +1600,7 @@ func (x *ForgetRendererResponse) String() string {
 func (*ForgetRendererResponse) ProtoMessage() {}
 
 func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_v1_backend_proto_msgTypes[15]
+	mi := &file_roster_v1_backend_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1503,7 +1613,7 @@ func (x *ForgetRendererResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRendererResponse.ProtoReflect.Descriptor instead.
 func (*ForgetRendererResponse) Descriptor() ([]byte, []int) {
-	return file_roster_v1_backend_proto_rawDescGZIP(), []int{15}
+	return file_roster_v1_backend_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForgetRendererResponse) GetIndex() uint64 {
@@ -1517,7 +1627,7 @@ var File_roster_v1_backend_proto protoreflect.FileDescriptor
 
 const file_roster_v1_backend_proto_rawDesc = "" +
 	"\n" +
-	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\x96\x02\n" +
+	"\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\x96\x02\n" +
 	"\aTraffic\x12.\n" +
 	"\bbackends\x18\x01 \x03(\v2\x12.roster.v1.BackendR\bbackends\x12 \n" +
 	"\x03dns\x18\x02 \x01(\v2\x0e.roster.v1.DnsR\x03dns\x12\x18\n" +
@@ -1617,7 +1727,13 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\"e\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x125\n" +
-	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\"J\n" +
+	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\"D\n" +
+	"\x16ReportAddressesRequest\x12\x18\n" +
+	"\asources\x18\x01 \x03(\tR\asources\x12\x10\n" +
+	"\x03own\x18\x02 \x03(\tR\x03own\"a\n" +
+	"\x17ReportAddressesResponse\x12(\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x14.roster.v1.TokenKindR\x04kind\x12\x1c\n" +
+	"\taddresses\x18\x02 \x03(\tR\taddresses\"J\n" +
 	"\x15ForgetRendererRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x12\n" +
@@ -1643,11 +1759,12 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n" +
 	"\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n" +
 	"\x15RISK_KIND_WHICH_STORE\x10\a\x12\x1a\n" +
-	"\x16RISK_KIND_AWAITS_START\x10\b2\xf1\x02\n" +
+	"\x16RISK_KIND_AWAITS_START\x10\b2\xd0\x03\n" +
 	"\x0eBackendService\x12Q\n" +
 	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01\x12Z\n" +
-	"\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12U\n" +
+	"\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12]\n" +
+	"\x0fReportAddresses\x12!.roster.v1.ReportAddressesRequest\x1a\".roster.v1.ReportAddressesResponse\"\x03\x90\x02\x02\x12U\n" +
 	"\x0eForgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
@@ -1663,48 +1780,51 @@ func file_roster_v1_backend_proto_rawDescGZIP() []byte {
 }
 
 var file_roster_v1_backend_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_roster_v1_backend_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_roster_v1_backend_proto_goTypes = []any{
-	(PortState)(0),                 // 0: roster.v1.PortState
-	(BalancerState)(0),             // 1: roster.v1.BalancerState
-	(RiskKind)(0),                  // 2: roster.v1.RiskKind
-	(*Traffic)(nil),                // 3: roster.v1.Traffic
-	(*Backend)(nil),                // 4: roster.v1.Backend
-	(*BackendServer)(nil),          // 5: roster.v1.BackendServer
-	(*GetBackendsRequest)(nil),     // 6: roster.v1.GetBackendsRequest
-	(*GetBackendsResponse)(nil),    // 7: roster.v1.GetBackendsResponse
-	(*WatchBackendsRequest)(nil),   // 8: roster.v1.WatchBackendsRequest
-	(*WatchBackendsResponse)(nil),  // 9: roster.v1.WatchBackendsResponse
-	(*Renderer)(nil),               // 10: roster.v1.Renderer
-	(*BalancerPort)(nil),           // 11: roster.v1.BalancerPort
-	(*Balancer)(nil),               // 12: roster.v1.Balancer
-	(*BalancerRisk)(nil),           // 13: roster.v1.BalancerRisk
-	(*UnusableServers)(nil),        // 14: roster.v1.UnusableServers
-	(*ReportRendererRequest)(nil),  // 15: roster.v1.ReportRendererRequest
-	(*ReportRendererResponse)(nil), // 16: roster.v1.ReportRendererResponse
-	(*ForgetRendererRequest)(nil),  // 17: roster.v1.ForgetRendererRequest
-	(*ForgetRendererResponse)(nil), // 18: roster.v1.ForgetRendererResponse
-	(*Dns)(nil),                    // 19: roster.v1.Dns
-	(*Endpoint)(nil),               // 20: roster.v1.Endpoint
-	(Verdict)(0),                   // 21: roster.v1.Verdict
-	(*AddressTrust)(nil),           // 22: roster.v1.AddressTrust
-	(*MailCertificate)(nil),        // 23: roster.v1.MailCertificate
-	(*timestamppb.Timestamp)(nil),  // 24: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),    // 25: google.protobuf.Duration
+	(PortState)(0),                  // 0: roster.v1.PortState
+	(BalancerState)(0),              // 1: roster.v1.BalancerState
+	(RiskKind)(0),                   // 2: roster.v1.RiskKind
+	(*Traffic)(nil),                 // 3: roster.v1.Traffic
+	(*Backend)(nil),                 // 4: roster.v1.Backend
+	(*BackendServer)(nil),           // 5: roster.v1.BackendServer
+	(*GetBackendsRequest)(nil),      // 6: roster.v1.GetBackendsRequest
+	(*GetBackendsResponse)(nil),     // 7: roster.v1.GetBackendsResponse
+	(*WatchBackendsRequest)(nil),    // 8: roster.v1.WatchBackendsRequest
+	(*WatchBackendsResponse)(nil),   // 9: roster.v1.WatchBackendsResponse
+	(*Renderer)(nil),                // 10: roster.v1.Renderer
+	(*BalancerPort)(nil),            // 11: roster.v1.BalancerPort
+	(*Balancer)(nil),                // 12: roster.v1.Balancer
+	(*BalancerRisk)(nil),            // 13: roster.v1.BalancerRisk
+	(*UnusableServers)(nil),         // 14: roster.v1.UnusableServers
+	(*ReportRendererRequest)(nil),   // 15: roster.v1.ReportRendererRequest
+	(*ReportRendererResponse)(nil),  // 16: roster.v1.ReportRendererResponse
+	(*ReportAddressesRequest)(nil),  // 17: roster.v1.ReportAddressesRequest
+	(*ReportAddressesResponse)(nil), // 18: roster.v1.ReportAddressesResponse
+	(*ForgetRendererRequest)(nil),   // 19: roster.v1.ForgetRendererRequest
+	(*ForgetRendererResponse)(nil),  // 20: roster.v1.ForgetRendererResponse
+	(*Dns)(nil),                     // 21: roster.v1.Dns
+	(*Endpoint)(nil),                // 22: roster.v1.Endpoint
+	(Verdict)(0),                    // 23: roster.v1.Verdict
+	(*AddressTrust)(nil),            // 24: roster.v1.AddressTrust
+	(*MailCertificate)(nil),         // 25: roster.v1.MailCertificate
+	(*timestamppb.Timestamp)(nil),   // 26: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 27: google.protobuf.Duration
+	(TokenKind)(0),                  // 28: roster.v1.TokenKind
 }
 var file_roster_v1_backend_proto_depIdxs = []int32{
 	4,  // 0: roster.v1.Traffic.backends:type_name -> roster.v1.Backend
-	19, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
+	21, // 1: roster.v1.Traffic.dns:type_name -> roster.v1.Dns
 	4,  // 2: roster.v1.Traffic.former_backends:type_name -> roster.v1.Backend
 	5,  // 3: roster.v1.Backend.servers:type_name -> roster.v1.BackendServer
-	20, // 4: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
-	21, // 5: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
-	22, // 6: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
-	23, // 7: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
+	22, // 4: roster.v1.BackendServer.endpoints:type_name -> roster.v1.Endpoint
+	23, // 5: roster.v1.BackendServer.verdict:type_name -> roster.v1.Verdict
+	24, // 6: roster.v1.BackendServer.trust:type_name -> roster.v1.AddressTrust
+	25, // 7: roster.v1.BackendServer.certificates:type_name -> roster.v1.MailCertificate
 	3,  // 8: roster.v1.GetBackendsResponse.traffic:type_name -> roster.v1.Traffic
 	12, // 9: roster.v1.GetBackendsResponse.balancers:type_name -> roster.v1.Balancer
 	3,  // 10: roster.v1.WatchBackendsResponse.traffic:type_name -> roster.v1.Traffic
-	24, // 11: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
+	26, // 11: roster.v1.Renderer.report_time:type_name -> google.protobuf.Timestamp
 	14, // 12: roster.v1.Renderer.unusable:type_name -> roster.v1.UnusableServers
 	13, // 13: roster.v1.Renderer.risks:type_name -> roster.v1.BalancerRisk
 	11, // 14: roster.v1.Renderer.ports:type_name -> roster.v1.BalancerPort
@@ -1718,20 +1838,23 @@ var file_roster_v1_backend_proto_depIdxs = []int32{
 	13, // 22: roster.v1.ReportRendererRequest.risks:type_name -> roster.v1.BalancerRisk
 	11, // 23: roster.v1.ReportRendererRequest.ports:type_name -> roster.v1.BalancerPort
 	14, // 24: roster.v1.ReportRendererRequest.disabled:type_name -> roster.v1.UnusableServers
-	25, // 25: roster.v1.ReportRendererResponse.interval:type_name -> google.protobuf.Duration
-	6,  // 26: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
-	8,  // 27: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
-	15, // 28: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	17, // 29: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
-	7,  // 30: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
-	9,  // 31: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
-	16, // 32: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	18, // 33: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
-	30, // [30:34] is the sub-list for method output_type
-	26, // [26:30] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	27, // 25: roster.v1.ReportRendererResponse.interval:type_name -> google.protobuf.Duration
+	28, // 26: roster.v1.ReportAddressesResponse.kind:type_name -> roster.v1.TokenKind
+	6,  // 27: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
+	8,  // 28: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
+	15, // 29: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
+	17, // 30: roster.v1.BackendService.ReportAddresses:input_type -> roster.v1.ReportAddressesRequest
+	19, // 31: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	7,  // 32: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
+	9,  // 33: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
+	16, // 34: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
+	18, // 35: roster.v1.BackendService.ReportAddresses:output_type -> roster.v1.ReportAddressesResponse
+	20, // 36: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	32, // [32:37] is the sub-list for method output_type
+	27, // [27:32] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_roster_v1_backend_proto_init() }
@@ -1739,6 +1862,7 @@ func file_roster_v1_backend_proto_init() {
 	if File_roster_v1_backend_proto != nil {
 		return
 	}
+	file_roster_v1_authority_proto_init()
 	file_roster_v1_daemon_proto_init()
 	file_roster_v1_endpoint_proto_init()
 	file_roster_v1_mail_certificate_proto_init()
@@ -1749,7 +1873,7 @@ func file_roster_v1_backend_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_v1_backend_proto_rawDesc), len(file_roster_v1_backend_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

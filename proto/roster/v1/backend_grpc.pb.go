@@ -21,10 +21,11 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	BackendService_GetBackends_FullMethodName    = "/roster.v1.BackendService/GetBackends"
-	BackendService_WatchBackends_FullMethodName  = "/roster.v1.BackendService/WatchBackends"
-	BackendService_ReportRenderer_FullMethodName = "/roster.v1.BackendService/ReportRenderer"
-	BackendService_ForgetRenderer_FullMethodName = "/roster.v1.BackendService/ForgetRenderer"
+	BackendService_GetBackends_FullMethodName     = "/roster.v1.BackendService/GetBackends"
+	BackendService_WatchBackends_FullMethodName   = "/roster.v1.BackendService/WatchBackends"
+	BackendService_ReportRenderer_FullMethodName  = "/roster.v1.BackendService/ReportRenderer"
+	BackendService_ReportAddresses_FullMethodName = "/roster.v1.BackendService/ReportAddresses"
+	BackendService_ForgetRenderer_FullMethodName  = "/roster.v1.BackendService/ForgetRenderer"
 )
 
 // BackendServiceClient is the client API for BackendService service.
@@ -40,7 +41,11 @@ type BackendServiceClient interface {
 	// ReportRenderer says whether a balancer runs the current file. From then
 	// on, status names the balancer if it fails or stops to report.
 	ReportRenderer(ctx context.Context, in *ReportRendererRequest, opts ...grpc.CallOption) (*ReportRendererResponse, error)
-	// ForgetRenderer deletes the last report of a renderer.
+	// ReportAddresses says from which addresses the caller's host reaches the nodes.
+	// It has an effect only if the host has joined as a balancer or a verifier.
+	ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error)
+	// ForgetRenderer deletes the last report of a renderer. The nodes then stop to
+	// trust its balancer.
 	ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error)
 }
 
@@ -91,6 +96,16 @@ func (c *backendServiceClient) ReportRenderer(ctx context.Context, in *ReportRen
 	return out, nil
 }
 
+func (c *backendServiceClient) ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportAddressesResponse)
+	err := c.cc.Invoke(ctx, BackendService_ReportAddresses_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *backendServiceClient) ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetRendererResponse)
@@ -114,7 +129,11 @@ type BackendServiceServer interface {
 	// ReportRenderer says whether a balancer runs the current file. From then
 	// on, status names the balancer if it fails or stops to report.
 	ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error)
-	// ForgetRenderer deletes the last report of a renderer.
+	// ReportAddresses says from which addresses the caller's host reaches the nodes.
+	// It has an effect only if the host has joined as a balancer or a verifier.
+	ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error)
+	// ForgetRenderer deletes the last report of a renderer. The nodes then stop to
+	// trust its balancer.
 	ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error)
 	mustEmbedUnimplementedBackendServiceServer()
 }
@@ -134,6 +153,9 @@ func (UnimplementedBackendServiceServer) WatchBackends(*WatchBackendsRequest, gr
 }
 func (UnimplementedBackendServiceServer) ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportRenderer not implemented")
+}
+func (UnimplementedBackendServiceServer) ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportAddresses not implemented")
 }
 func (UnimplementedBackendServiceServer) ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ForgetRenderer not implemented")
@@ -206,6 +228,24 @@ func _BackendService_ReportRenderer_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _BackendService_ReportAddresses_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportAddressesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServiceServer).ReportAddresses(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: BackendService_ReportAddresses_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServiceServer).ReportAddresses(ctx, req.(*ReportAddressesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _BackendService_ForgetRenderer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ForgetRendererRequest)
 	if err := dec(in); err != nil {
@@ -238,6 +278,10 @@ var BackendService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ReportRenderer",
 			Handler:    _BackendService_ReportRenderer_Handler,
+		},
+		{
+			MethodName: "ReportAddresses",
+			Handler:    _BackendService_ReportAddresses_Handler,
 		},
 		{
 			MethodName: "ForgetRenderer",

@@ -334,8 +334,13 @@ type AddressTrust struct {
 	// Ports that take a PROXY header from any host, since their firewall rule is
 	// missing.
 	UnguardedPorts []uint32 `protobuf:"varint,4,rep,packed,name=unguarded_ports,json=unguardedPorts,proto3" json:"unguarded_ports,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The balancers of HeartbeatAck.callers for which the daemon is ready. At most 64.
+	AdmittedBalancers []string `protobuf:"bytes,5,rep,name=admitted_balancers,json=admittedBalancers,proto3" json:"admitted_balancers,omitempty"`
+	// Why the agent does not make it ready for the other ones, and the fix. Empty
+	// while the agent works on that.
+	AdmissionObstacle string `protobuf:"bytes,6,opt,name=admission_obstacle,json=admissionObstacle,proto3" json:"admission_obstacle,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *AddressTrust) Reset() {
@@ -396,6 +401,20 @@ func (x *AddressTrust) GetUnguardedPorts() []uint32 {
 	return nil
 }
 
+func (x *AddressTrust) GetAdmittedBalancers() []string {
+	if x != nil {
+		return x.AdmittedBalancers
+	}
+	return nil
+}
+
+func (x *AddressTrust) GetAdmissionObstacle() string {
+	if x != nil {
+		return x.AdmissionObstacle
+	}
+	return ""
+}
+
 // TrustList is one setting of a daemon that lists addresses.
 type TrustList struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -406,7 +425,7 @@ type TrustList struct {
 	// At most 64. The first one that has an address decides. One that begins
 	// with ! is not trusted.
 	Networks []string `protobuf:"bytes,3,rep,name=networks,proto3" json:"networks,omitempty"`
-	// The entries of the agent's `balancer.allow` that it has. At most 64.
+	// The balancers that the agent knows, and that it has. At most 64.
 	Balancers     []string `protobuf:"bytes,4,rep,name=balancers,proto3" json:"balancers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -700,14 +719,16 @@ const file_roster_v1_daemon_proto_rawDesc = "" +
 	"postgresql\x18\x01 \x01(\bR\n" +
 	"postgresql\x12\x19\n" +
 	"\btoo_long\x18\x02 \x03(\tR\atooLong\x12\x18\n" +
-	"\aunknown\x18\x03 \x01(\tR\aunknown\"\xa8\x01\n" +
+	"\aunknown\x18\x03 \x01(\tR\aunknown\"\x86\x02\n" +
 	"\fAddressTrust\x12*\n" +
 	"\x05lists\x18\x01 \x03(\v2\x14.roster.v1.TrustListR\x05lists\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x02 \x01(\bR\n" +
 	"incomplete\x12#\n" +
 	"\rawaits_header\x18\x03 \x01(\bR\fawaitsHeader\x12'\n" +
-	"\x0funguarded_ports\x18\x04 \x03(\rR\x0eunguardedPorts\"u\n" +
+	"\x0funguarded_ports\x18\x04 \x03(\rR\x0eunguardedPorts\x12-\n" +
+	"\x12admitted_balancers\x18\x05 \x03(\tR\x11admittedBalancers\x12-\n" +
+	"\x12admission_obstacle\x18\x06 \x01(\tR\x11admissionObstacle\"u\n" +
 	"\tTrustList\x12\x18\n" +
 	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
 	"\x05ports\x18\x02 \x03(\rR\x05ports\x12\x1a\n" +

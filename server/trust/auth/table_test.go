@@ -83,7 +83,7 @@ func TestRolesMayCallWhatTheyShould(t *testing.T) {
 			identity.Admin:    public,
 			"":                false, "user": false,
 		}
-		if name == "ReportRenderer" || name == "ReportVerifier" { // their hosts have only a viewer's certificate
+		if name == "ReportRenderer" || name == "ReportAddresses" || name == "ReportVerifier" { // their hosts have only a viewer's certificate
 			want[identity.Viewer], want[identity.Member] = true, false
 		}
 		for role, may := range want {

@@ -11,6 +11,7 @@ import (
 	"crypto/x509"
 	"maps"
 	"slices"
+	"time"
 
 	"roster/client/identity"
 	"roster/fsm"
@@ -54,10 +55,19 @@ func Known(state *fsm.State, seen []*x509.Certificate) []string {
 // joined returns the party of an event about the use of a join token.
 func joined(args map[string]string) (identity.Role, string) {
 	role := identity.Role(args["kind"])
-	if role == identity.Viewer {
-		return role, identity.HostPrefix + args["name"]
+	if fsm.IsForHost(role.TokenKind()) {
+		return identity.Viewer, identity.HostPrefix + args["name"]
 	}
 	return role, args["name"]
+}
+
+// JoinedAt returns the time from which a party counts as joined, if it has used a token at some time. A token that
+// grants trust revokes the earlier certificates of its name at that very time.
+func JoinedAt(kind v1.TokenKind, used time.Time) time.Time {
+	if fsm.GrantsTrust(kind) {
+		return used.Add(time.Nanosecond)
+	}
+	return used
 }
 
 // KnowsAll reports whether Known has every party that got a certificate from the cluster's own
@@ -105,8 +115,8 @@ func Revoked(state *fsm.State, role identity.Role, name string) bool {
 }
 
 func usedToken(e *v1.Event, role identity.Role, name string) bool {
-	args := e.GetMessage().GetArgs()
-	return e.GetKind() == fsm.EventTokenUsed && args["kind"] == string(role) && args["name"] == name
+	hasRole, hasName := joined(e.GetMessage().GetArgs())
+	return e.GetKind() == fsm.EventTokenUsed && hasRole == role && hasName == name
 }
 
 // lastEvent returns the newest stored event that matches, or nil.

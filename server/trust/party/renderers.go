@@ -28,7 +28,7 @@ func Host(state *fsm.State, name string) identity.Identity {
 	return identity.Identity{Cluster: state.Cluster().GetName(), Role: identity.Viewer, Name: identity.HostPrefix + name}
 }
 
-// HostJoin returns the event of the last use of a viewer's token for a name, or nil.
+// HostJoin returns the event of the last use of a token for the host with a name, or nil.
 func HostJoin(state *fsm.State, name string) *v1.Event {
-	return lastEvent(state, func(e *v1.Event) bool { return usedToken(e, identity.Viewer, name) })
+	return lastEvent(state, func(e *v1.Event) bool { return usedToken(e, identity.Viewer, identity.HostPrefix+name) })
 }

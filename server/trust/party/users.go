@@ -109,7 +109,7 @@ func usersOf(state *fsm.State, seen []*x509.Certificate) map[identity.Identity]*
 		case fsm.EventTokenUsed:
 			role, name := joined(args)
 			u := of(identity.Identity{Cluster: state.Cluster().GetName(), Role: role, Name: name}.URI())
-			u.issued = moment.Later(u.issued, at)
+			u.issued = moment.Later(u.issued, JoinedAt(identity.Role(args["kind"]).TokenKind(), at))
 		case fsm.EventUserCreated:
 			u := of(args["subject"])
 			u.created, u.issued = cmp.Or(u.created, e), moment.Later(u.issued, at)

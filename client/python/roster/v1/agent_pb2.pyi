@@ -456,6 +456,7 @@ class HeartbeatAck(google.protobuf.message.Message):
     WATCH_FIELD_NUMBER: builtins.int
     AWAITS_TEST_FIELD_NUMBER: builtins.int
     WORK_TIME_FIELD_NUMBER: builtins.int
+    CALLERS_FIELD_NUMBER: builtins.int
     sequence: builtins.int
     has_leader: builtins.bool
     """False while the member knows of no leader."""
@@ -616,6 +617,10 @@ class HeartbeatAck(google.protobuf.message.Message):
         ServiceReport.checked_work_time.
         """
         pass
+    @property
+    def callers(self) -> global___Callers:
+        """Null before schema 6."""
+        pass
     def __init__(self,
         *,
         sequence: builtins.int = ...,
@@ -650,10 +655,38 @@ class HeartbeatAck(google.protobuf.message.Message):
         watch: typing.Optional[global___PortWatch] = ...,
         awaits_test: typing.Optional[typing.Iterable[typing.Text]] = ...,
         work_time: typing.Optional[google.protobuf.timestamp_pb2.Timestamp] = ...,
+        callers: typing.Optional[global___Callers] = ...,
         ) -> None: ...
-    def HasField(self, field_name: typing_extensions.Literal["failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch","work_time",b"work_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","awaits_test",b"awaits_test","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights","work_time",b"work_time"]) -> None: ...
+    def HasField(self, field_name: typing_extensions.Literal["callers",b"callers","failure_time",b"failure_time","queue_move",b"queue_move","queue_target",b"queue_target","user_table",b"user_table","watch",b"watch","work_time",b"work_time"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing_extensions.Literal["allows_repairs",b"allows_repairs","awaits_test",b"awaits_test","callers",b"callers","covering",b"covering","drained",b"drained","failed_checks",b"failed_checks","failing_domains",b"failing_domains","failure_time",b"failure_time","guards_reloads",b"guards_reloads","guards_stores",b"guards_stores","has_leader",b"has_leader","members",b"members","needed",b"needed","normal_weights",b"normal_weights","outages",b"outages","queue_move",b"queue_move","queue_sources",b"queue_sources","queue_target",b"queue_target","refused",b"refused","reload_harms",b"reload_harms","repair_refusal",b"repair_refusal","revoked_members",b"revoked_members","sender_domains",b"sender_domains","sequence",b"sequence","session_orders",b"session_orders","shared_faults",b"shared_faults","spf_include",b"spf_include","store_answers",b"store_answers","trust",b"trust","user_table",b"user_table","watch",b"watch","weights",b"weights","work_time",b"work_time"]) -> None: ...
 global___HeartbeatAck = HeartbeatAck
+
+class Callers(google.protobuf.message.Message):
+    """Callers has the IP addresses of the hosts that have joined as a balancer or a
+    verifier. Both lists are sorted.
+    """
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    BALANCERS_FIELD_NUMBER: builtins.int
+    VERIFIERS_FIELD_NUMBER: builtins.int
+    EPOCH_FIELD_NUMBER: builtins.int
+    INDEX_FIELD_NUMBER: builtins.int
+    @property
+    def balancers(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
+    @property
+    def verifiers(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]: ...
+    epoch: builtins.int
+    """Those of the member's state. An agent ignores the lists of an older state."""
+
+    index: builtins.int
+    def __init__(self,
+        *,
+        balancers: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        verifiers: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        epoch: builtins.int = ...,
+        index: builtins.int = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["balancers",b"balancers","epoch",b"epoch","index",b"index","verifiers",b"verifiers"]) -> None: ...
+global___Callers = Callers
 
 class PortWatch(google.protobuf.message.Message):
     """PortWatch has all ports that one agent tests."""

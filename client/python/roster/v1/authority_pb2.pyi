@@ -27,7 +27,15 @@ class _TokenKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """A server becomes a member."""
 
     TOKEN_KIND_VIEWER: _TokenKind.ValueType  # 3
-    """A host, such as a balancer, gets the certificate of a viewer."""
+    """A host gets the certificate of a viewer."""
+
+    TOKEN_KIND_BALANCER: _TokenKind.ValueType  # 4
+    """As for a viewer, and the nodes take the PROXY header from that host. It
+    revokes the earlier certificates of the host's name. From schema 6 on.
+    """
+
+    TOKEN_KIND_VERIFIER: _TokenKind.ValueType  # 5
+    """As for a balancer, but the nodes only exempt that host from bans."""
 
 class TokenKind(_TokenKind, metaclass=_TokenKindEnumTypeWrapper):
     """TokenKind says what a join token is for."""
@@ -41,7 +49,15 @@ TOKEN_KIND_MEMBER: TokenKind.ValueType  # 2
 """A server becomes a member."""
 
 TOKEN_KIND_VIEWER: TokenKind.ValueType  # 3
-"""A host, such as a balancer, gets the certificate of a viewer."""
+"""A host gets the certificate of a viewer."""
+
+TOKEN_KIND_BALANCER: TokenKind.ValueType  # 4
+"""As for a viewer, and the nodes take the PROXY header from that host. It
+revokes the earlier certificates of the host's name. From schema 6 on.
+"""
+
+TOKEN_KIND_VERIFIER: TokenKind.ValueType  # 5
+"""As for a balancer, but the nodes only exempt that host from bans."""
 
 global___TokenKind = TokenKind
 

@@ -13,13 +13,14 @@ _sym_db = _symbol_database.Default()
 
 from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
+from roster.v1 import authority_pb2 as roster_dot_v1_dot_authority__pb2
 from roster.v1 import daemon_pb2 as roster_dot_v1_dot_daemon__pb2
 from roster.v1 import endpoint_pb2 as roster_dot_v1_dot_endpoint__pb2
 from roster.v1 import mail_certificate_pb2 as roster_dot_v1_dot_mail__certificate__pb2
 from roster.v1 import topology_pb2 as roster_dot_v1_dot_topology__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\xc9\x01\n\x07Traffic\x12$\n\x08\x62\x61\x63kends\x18\x01 \x03(\x0b\x32\x12.roster.v1.Backend\x12\x1b\n\x03\x64ns\x18\x02 \x01(\x0b\x32\x0e.roster.v1.Dns\x12\x0f\n\x07regions\x18\x03 \x03(\t\x12\x0f\n\x07members\x18\x04 \x03(\t\x12\x12\n\ndns_serial\x18\x05 \x01(\r\x12\x18\n\x10sender_addresses\x18\x06 \x03(\t\x12+\n\x0f\x66ormer_backends\x18\x0f \x03(\x0b\x32\x12.roster.v1.Backend\"\x88\x01\n\x07\x42\x61\x63kend\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x61liases\x18\x02 \x03(\t\x12\x0f\n\x07service\x18\x03 \x01(\t\x12\r\n\x05store\x18\x04 \x01(\t\x12)\n\x07servers\x18\x05 \x03(\x0b\x32\x18.roster.v1.BackendServer\x12\x13\n\x0bmixes_users\x18\x06 \x01(\x08\"\x8f\x03\n\rBackendServer\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0e\n\x06region\x18\x02 \x01(\t\x12\x0e\n\x06\x64\x61\x65mon\x18\x03 \x01(\t\x12&\n\tendpoints\x18\x04 \x03(\x0b\x32\x13.roster.v1.Endpoint\x12\x18\n\x10\x62\x61lancer_address\x18\x05 \x01(\t\x12\x10\n\x08\x61ssigned\x18\x06 \x01(\x08\x12#\n\x07verdict\x18\x07 \x01(\x0e\x32\x12.roster.v1.Verdict\x12\x14\n\x0cgets_clients\x18\x08 \x01(\x08\x12\x13\n\x0b\x61waits_test\x18\r \x01(\x08\x12\x0e\n\x06weight\x18\t \x01(\r\x12\x16\n\x0elasting_weight\x18\x0c \x01(\r\x12\x10\n\x08software\x18\n \x01(\t\x12\x18\n\x10\x61gent_capability\x18\x0b \x01(\r\x12&\n\x05trust\x18( \x01(\x0b\x32\x17.roster.v1.AddressTrust\x12\x30\n\x0c\x63\x65rtificates\x18) \x03(\x0b\x32\x1a.roster.v1.MailCertificate\"#\n\x12GetBackendsRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"q\n\x13GetBackendsResponse\x12#\n\x07traffic\x18\x01 \x01(\x0b\x32\x12.roster.v1.Traffic\x12\r\n\x05index\x18\x02 \x01(\x04\x12&\n\tbalancers\x18\x03 \x03(\x0b\x32\x13.roster.v1.Balancer\":\n\x14WatchBackendsRequest\x12\x13\n\x0b\x61\x66ter_index\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"Z\n\x15WatchBackendsResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12#\n\x07traffic\x18\x03 \x01(\x0b\x32\x12.roster.v1.Traffic\"\xe6\x02\n\x08Renderer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12\r\n\x05\x61\x63tor\x18\x03 \x01(\t\x12/\n\x0breport_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08unusable\x18\x05 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12\x16\n\x0eplain_to_nodes\x18\x06 \x01(\x08\x12&\n\x05risks\x18\x07 \x03(\x0b\x32\x17.roster.v1.BalancerRisk\x12\x11\n\taddresses\x18\x08 \x03(\t\x12&\n\x05ports\x18\t \x03(\x0b\x32\x17.roster.v1.BalancerPort\x12,\n\x08\x64isabled\x18\n \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12$\n\x06tested\x18\x0b \x01(\x0e\x32\x14.roster.v1.PortState\"\x87\x01\n\x0c\x42\x61lancerPort\x12\x0f\n\x07\x62\x61\x63kend\x18\x01 \x01(\t\x12\x0f\n\x07service\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x0c\n\x04port\x18\x04 \x01(\r\x12\x14\n\x0cimplicit_tls\x18\x05 \x01(\x08\x12#\n\x05state\x18\x06 \x01(\x0e\x32\x14.roster.v1.PortState\"i\n\x08\x42\x61lancer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.roster.v1.BalancerState\x12&\n\x05ports\x18\x03 \x03(\x0b\x32\x17.roster.v1.BalancerPort\"\xac\x01\n\x0c\x42\x61lancerRisk\x12!\n\x04kind\x18\x01 \x01(\x0e\x32\x13.roster.v1.RiskKind\x12\x10\n\x08left_out\x18\x02 \x01(\x08\x12\x10\n\x08\x62\x61\x63kends\x18\x03 \x03(\t\x12\r\n\x05nodes\x18\x04 \x03(\t\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\t\x12\x10\n\x08obstacle\x18\x06 \x01(\t\x12\x13\n\x0bof_template\x18\x07 \x01(\x08\x12\x0f\n\x07of_smtp\x18\x08 \x01(\x08\"@\n\x0fUnusableServers\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\r\n\x05\x65rror\x18\x02 \x01(\t\x12\r\n\x05nodes\x18\x03 \x03(\t\"\x8d\x02\n\x15ReportRendererRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12,\n\x08unusable\x18\x03 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12\x16\n\x0eplain_to_nodes\x18\x04 \x01(\x08\x12&\n\x05risks\x18\x05 \x03(\x0b\x32\x17.roster.v1.BalancerRisk\x12\x11\n\taddresses\x18\x06 \x03(\t\x12&\n\x05ports\x18\x07 \x03(\x0b\x32\x17.roster.v1.BalancerPort\x12,\n\x08\x64isabled\x18\x08 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\"T\n\x16ReportRendererResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"9\n\x15\x46orgetRendererRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"\'\n\x16\x46orgetRendererResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x85\x01\n\tPortState\x12\x1a\n\x16PORT_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fPORT_STATE_OPEN\x10\x01\x12\x15\n\x11PORT_STATE_CLOSED\x10\x02\x12\x16\n\x12PORT_STATE_STALLED\x10\x03\x12\x18\n\x14PORT_STATE_UNREACHED\x10\x04*c\n\rBalancerState\x12\x1e\n\x1a\x42\x41LANCER_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14\x42\x41LANCER_STATE_WORKS\x10\x01\x12\x18\n\x14\x42\x41LANCER_STATE_FAILS\x10\x02*\x80\x02\n\x08RiskKind\x12\x19\n\x15RISK_KIND_UNSPECIFIED\x10\x00\x12\x15\n\x11RISK_KIND_TRUSTED\x10\x01\x12\x1b\n\x17RISK_KIND_TRUST_UNKNOWN\x10\x02\x12\x19\n\x15RISK_KIND_ONE_ADDRESS\x10\x03\x12\x1d\n\x19RISK_KIND_PLAIN_PASSWORDS\x10\x04\x12\x18\n\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n\x15RISK_KIND_WHICH_STORE\x10\x07\x12\x1a\n\x16RISK_KIND_AWAITS_START\x10\x08\x32\xf1\x02\n\x0e\x42\x61\x63kendService\x12Q\n\x0bGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x01\x30\x01\x12Z\n\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12U\n\x0e\x46orgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17roster/v1/backend.proto\x12\troster.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19roster/v1/authority.proto\x1a\x16roster/v1/daemon.proto\x1a\x18roster/v1/endpoint.proto\x1a roster/v1/mail_certificate.proto\x1a\x18roster/v1/topology.proto\"\xc9\x01\n\x07Traffic\x12$\n\x08\x62\x61\x63kends\x18\x01 \x03(\x0b\x32\x12.roster.v1.Backend\x12\x1b\n\x03\x64ns\x18\x02 \x01(\x0b\x32\x0e.roster.v1.Dns\x12\x0f\n\x07regions\x18\x03 \x03(\t\x12\x0f\n\x07members\x18\x04 \x03(\t\x12\x12\n\ndns_serial\x18\x05 \x01(\r\x12\x18\n\x10sender_addresses\x18\x06 \x03(\t\x12+\n\x0f\x66ormer_backends\x18\x0f \x03(\x0b\x32\x12.roster.v1.Backend\"\x88\x01\n\x07\x42\x61\x63kend\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x61liases\x18\x02 \x03(\t\x12\x0f\n\x07service\x18\x03 \x01(\t\x12\r\n\x05store\x18\x04 \x01(\t\x12)\n\x07servers\x18\x05 \x03(\x0b\x32\x18.roster.v1.BackendServer\x12\x13\n\x0bmixes_users\x18\x06 \x01(\x08\"\x8f\x03\n\rBackendServer\x12\x0c\n\x04node\x18\x01 \x01(\t\x12\x0e\n\x06region\x18\x02 \x01(\t\x12\x0e\n\x06\x64\x61\x65mon\x18\x03 \x01(\t\x12&\n\tendpoints\x18\x04 \x03(\x0b\x32\x13.roster.v1.Endpoint\x12\x18\n\x10\x62\x61lancer_address\x18\x05 \x01(\t\x12\x10\n\x08\x61ssigned\x18\x06 \x01(\x08\x12#\n\x07verdict\x18\x07 \x01(\x0e\x32\x12.roster.v1.Verdict\x12\x14\n\x0cgets_clients\x18\x08 \x01(\x08\x12\x13\n\x0b\x61waits_test\x18\r \x01(\x08\x12\x0e\n\x06weight\x18\t \x01(\r\x12\x16\n\x0elasting_weight\x18\x0c \x01(\r\x12\x10\n\x08software\x18\n \x01(\t\x12\x18\n\x10\x61gent_capability\x18\x0b \x01(\r\x12&\n\x05trust\x18( \x01(\x0b\x32\x17.roster.v1.AddressTrust\x12\x30\n\x0c\x63\x65rtificates\x18) \x03(\x0b\x32\x1a.roster.v1.MailCertificate\"#\n\x12GetBackendsRequest\x12\r\n\x05stale\x18\x01 \x01(\x08\"q\n\x13GetBackendsResponse\x12#\n\x07traffic\x18\x01 \x01(\x0b\x32\x12.roster.v1.Traffic\x12\r\n\x05index\x18\x02 \x01(\x04\x12&\n\tbalancers\x18\x03 \x03(\x0b\x32\x13.roster.v1.Balancer\":\n\x14WatchBackendsRequest\x12\x13\n\x0b\x61\x66ter_index\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"Z\n\x15WatchBackendsResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12#\n\x07traffic\x18\x03 \x01(\x0b\x32\x12.roster.v1.Traffic\"\xe6\x02\n\x08Renderer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12\r\n\x05\x61\x63tor\x18\x03 \x01(\t\x12/\n\x0breport_time\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12,\n\x08unusable\x18\x05 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12\x16\n\x0eplain_to_nodes\x18\x06 \x01(\x08\x12&\n\x05risks\x18\x07 \x03(\x0b\x32\x17.roster.v1.BalancerRisk\x12\x11\n\taddresses\x18\x08 \x03(\t\x12&\n\x05ports\x18\t \x03(\x0b\x32\x17.roster.v1.BalancerPort\x12,\n\x08\x64isabled\x18\n \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12$\n\x06tested\x18\x0b \x01(\x0e\x32\x14.roster.v1.PortState\"\x87\x01\n\x0c\x42\x61lancerPort\x12\x0f\n\x07\x62\x61\x63kend\x18\x01 \x01(\t\x12\x0f\n\x07service\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x0c\n\x04port\x18\x04 \x01(\r\x12\x14\n\x0cimplicit_tls\x18\x05 \x01(\x08\x12#\n\x05state\x18\x06 \x01(\x0e\x32\x14.roster.v1.PortState\"i\n\x08\x42\x61lancer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.roster.v1.BalancerState\x12&\n\x05ports\x18\x03 \x03(\x0b\x32\x17.roster.v1.BalancerPort\"\xac\x01\n\x0c\x42\x61lancerRisk\x12!\n\x04kind\x18\x01 \x01(\x0e\x32\x13.roster.v1.RiskKind\x12\x10\n\x08left_out\x18\x02 \x01(\x08\x12\x10\n\x08\x62\x61\x63kends\x18\x03 \x03(\t\x12\r\n\x05nodes\x18\x04 \x03(\t\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\t\x12\x10\n\x08obstacle\x18\x06 \x01(\t\x12\x13\n\x0bof_template\x18\x07 \x01(\x08\x12\x0f\n\x07of_smtp\x18\x08 \x01(\x08\"@\n\x0fUnusableServers\x12\x0f\n\x07service\x18\x01 \x01(\t\x12\r\n\x05\x65rror\x18\x02 \x01(\t\x12\r\n\x05nodes\x18\x03 \x03(\t\"\x8d\x02\n\x15ReportRendererRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12,\n\x08unusable\x18\x03 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\x12\x16\n\x0eplain_to_nodes\x18\x04 \x01(\x08\x12&\n\x05risks\x18\x05 \x03(\x0b\x32\x17.roster.v1.BalancerRisk\x12\x11\n\taddresses\x18\x06 \x03(\t\x12&\n\x05ports\x18\x07 \x03(\x0b\x32\x17.roster.v1.BalancerPort\x12,\n\x08\x64isabled\x18\x08 \x03(\x0b\x32\x1a.roster.v1.UnusableServers\"T\n\x16ReportRendererResponse\x12\r\n\x05index\x18\x01 \x01(\x04\x12+\n\x08interval\x18\x02 \x01(\x0b\x32\x19.google.protobuf.Duration\"6\n\x16ReportAddressesRequest\x12\x0f\n\x07sources\x18\x01 \x03(\t\x12\x0b\n\x03own\x18\x02 \x03(\t\"P\n\x17ReportAddressesResponse\x12\"\n\x04kind\x18\x01 \x01(\x0e\x32\x14.roster.v1.TokenKind\x12\x11\n\taddresses\x18\x02 \x03(\t\"9\n\x15\x46orgetRendererRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\"\'\n\x16\x46orgetRendererResponse\x12\r\n\x05index\x18\x01 \x01(\x04*\x85\x01\n\tPortState\x12\x1a\n\x16PORT_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0fPORT_STATE_OPEN\x10\x01\x12\x15\n\x11PORT_STATE_CLOSED\x10\x02\x12\x16\n\x12PORT_STATE_STALLED\x10\x03\x12\x18\n\x14PORT_STATE_UNREACHED\x10\x04*c\n\rBalancerState\x12\x1e\n\x1a\x42\x41LANCER_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14\x42\x41LANCER_STATE_WORKS\x10\x01\x12\x18\n\x14\x42\x41LANCER_STATE_FAILS\x10\x02*\x80\x02\n\x08RiskKind\x12\x19\n\x15RISK_KIND_UNSPECIFIED\x10\x00\x12\x15\n\x11RISK_KIND_TRUSTED\x10\x01\x12\x1b\n\x17RISK_KIND_TRUST_UNKNOWN\x10\x02\x12\x19\n\x15RISK_KIND_ONE_ADDRESS\x10\x03\x12\x1d\n\x19RISK_KIND_PLAIN_PASSWORDS\x10\x04\x12\x18\n\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n\x15RISK_KIND_WHICH_STORE\x10\x07\x12\x1a\n\x16RISK_KIND_AWAITS_START\x10\x08\x32\xd0\x03\n\x0e\x42\x61\x63kendService\x12Q\n\x0bGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x01\x30\x01\x12Z\n\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12]\n\x0fReportAddresses\x12!.roster.v1.ReportAddressesRequest\x1a\".roster.v1.ReportAddressesResponse\"\x03\x90\x02\x02\x12U\n\x0e\x46orgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.backend_pb2', globals())
@@ -33,44 +34,50 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _BACKENDSERVICE.methods_by_name['WatchBackends']._serialized_options = b'\220\002\001'
   _BACKENDSERVICE.methods_by_name['ReportRenderer']._options = None
   _BACKENDSERVICE.methods_by_name['ReportRenderer']._serialized_options = b'\220\002\002'
-  _PORTSTATE._serialized_start=2568
-  _PORTSTATE._serialized_end=2701
-  _BALANCERSTATE._serialized_start=2703
-  _BALANCERSTATE._serialized_end=2802
-  _RISKKIND._serialized_start=2805
-  _RISKKIND._serialized_end=3061
-  _TRAFFIC._serialized_start=214
-  _TRAFFIC._serialized_end=415
-  _BACKEND._serialized_start=418
-  _BACKEND._serialized_end=554
-  _BACKENDSERVER._serialized_start=557
-  _BACKENDSERVER._serialized_end=956
-  _GETBACKENDSREQUEST._serialized_start=958
-  _GETBACKENDSREQUEST._serialized_end=993
-  _GETBACKENDSRESPONSE._serialized_start=995
-  _GETBACKENDSRESPONSE._serialized_end=1108
-  _WATCHBACKENDSREQUEST._serialized_start=1110
-  _WATCHBACKENDSREQUEST._serialized_end=1168
-  _WATCHBACKENDSRESPONSE._serialized_start=1170
-  _WATCHBACKENDSRESPONSE._serialized_end=1260
-  _RENDERER._serialized_start=1263
-  _RENDERER._serialized_end=1621
-  _BALANCERPORT._serialized_start=1624
-  _BALANCERPORT._serialized_end=1759
-  _BALANCER._serialized_start=1761
-  _BALANCER._serialized_end=1866
-  _BALANCERRISK._serialized_start=1869
-  _BALANCERRISK._serialized_end=2041
-  _UNUSABLESERVERS._serialized_start=2043
-  _UNUSABLESERVERS._serialized_end=2107
-  _REPORTRENDERERREQUEST._serialized_start=2110
-  _REPORTRENDERERREQUEST._serialized_end=2379
-  _REPORTRENDERERRESPONSE._serialized_start=2381
-  _REPORTRENDERERRESPONSE._serialized_end=2465
-  _FORGETRENDERERREQUEST._serialized_start=2467
-  _FORGETRENDERERREQUEST._serialized_end=2524
-  _FORGETRENDERERRESPONSE._serialized_start=2526
-  _FORGETRENDERERRESPONSE._serialized_end=2565
-  _BACKENDSERVICE._serialized_start=3064
-  _BACKENDSERVICE._serialized_end=3433
+  _BACKENDSERVICE.methods_by_name['ReportAddresses']._options = None
+  _BACKENDSERVICE.methods_by_name['ReportAddresses']._serialized_options = b'\220\002\002'
+  _PORTSTATE._serialized_start=2733
+  _PORTSTATE._serialized_end=2866
+  _BALANCERSTATE._serialized_start=2868
+  _BALANCERSTATE._serialized_end=2967
+  _RISKKIND._serialized_start=2970
+  _RISKKIND._serialized_end=3226
+  _TRAFFIC._serialized_start=241
+  _TRAFFIC._serialized_end=442
+  _BACKEND._serialized_start=445
+  _BACKEND._serialized_end=581
+  _BACKENDSERVER._serialized_start=584
+  _BACKENDSERVER._serialized_end=983
+  _GETBACKENDSREQUEST._serialized_start=985
+  _GETBACKENDSREQUEST._serialized_end=1020
+  _GETBACKENDSRESPONSE._serialized_start=1022
+  _GETBACKENDSRESPONSE._serialized_end=1135
+  _WATCHBACKENDSREQUEST._serialized_start=1137
+  _WATCHBACKENDSREQUEST._serialized_end=1195
+  _WATCHBACKENDSRESPONSE._serialized_start=1197
+  _WATCHBACKENDSRESPONSE._serialized_end=1287
+  _RENDERER._serialized_start=1290
+  _RENDERER._serialized_end=1648
+  _BALANCERPORT._serialized_start=1651
+  _BALANCERPORT._serialized_end=1786
+  _BALANCER._serialized_start=1788
+  _BALANCER._serialized_end=1893
+  _BALANCERRISK._serialized_start=1896
+  _BALANCERRISK._serialized_end=2068
+  _UNUSABLESERVERS._serialized_start=2070
+  _UNUSABLESERVERS._serialized_end=2134
+  _REPORTRENDERERREQUEST._serialized_start=2137
+  _REPORTRENDERERREQUEST._serialized_end=2406
+  _REPORTRENDERERRESPONSE._serialized_start=2408
+  _REPORTRENDERERRESPONSE._serialized_end=2492
+  _REPORTADDRESSESREQUEST._serialized_start=2494
+  _REPORTADDRESSESREQUEST._serialized_end=2548
+  _REPORTADDRESSESRESPONSE._serialized_start=2550
+  _REPORTADDRESSESRESPONSE._serialized_end=2630
+  _FORGETRENDERERREQUEST._serialized_start=2632
+  _FORGETRENDERERREQUEST._serialized_end=2689
+  _FORGETRENDERERRESPONSE._serialized_start=2691
+  _FORGETRENDERERRESPONSE._serialized_end=2730
+  _BACKENDSERVICE._serialized_start=3229
+  _BACKENDSERVICE._serialized_end=3693
 # @@protoc_insertion_point(module_scope)

@@ -9,6 +9,7 @@ import google.protobuf.internal.containers
 import google.protobuf.internal.enum_type_wrapper
 import google.protobuf.message
 import google.protobuf.timestamp_pb2
+import roster.v1.authority_pb2
 import roster.v1.daemon_pb2
 import roster.v1.endpoint_pb2
 import roster.v1.mail_certificate_pb2
@@ -658,6 +659,47 @@ class ReportRendererResponse(google.protobuf.message.Message):
     def HasField(self, field_name: typing_extensions.Literal["interval",b"interval"]) -> builtins.bool: ...
     def ClearField(self, field_name: typing_extensions.Literal["index",b"index","interval",b"interval"]) -> None: ...
 global___ReportRendererResponse = ReportRendererResponse
+
+class ReportAddressesRequest(google.protobuf.message.Message):
+    """The IP addresses of the caller's host. Members ignore loopback and link-local ones."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    SOURCES_FIELD_NUMBER: builtins.int
+    OWN_FIELD_NUMBER: builtins.int
+    @property
+    def sources(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """Those from which it connects to the nodes now. At most 16."""
+        pass
+    @property
+    def own(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """All that it has. An earlier source stays known while it is among them."""
+        pass
+    def __init__(self,
+        *,
+        sources: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        own: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["own",b"own","sources",b"sources"]) -> None: ...
+global___ReportAddressesRequest = ReportAddressesRequest
+
+class ReportAddressesResponse(google.protobuf.message.Message):
+    """What the nodes learn about the caller's host."""
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+    KIND_FIELD_NUMBER: builtins.int
+    ADDRESSES_FIELD_NUMBER: builtins.int
+    kind: roster.v1.authority_pb2.TokenKind.ValueType
+    """That of a balancer or a verifier. Not set for any other caller."""
+
+    @property
+    def addresses(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """Sorted. A verifier also has the address that the member sees."""
+        pass
+    def __init__(self,
+        *,
+        kind: roster.v1.authority_pb2.TokenKind.ValueType = ...,
+        addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        ) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","kind",b"kind"]) -> None: ...
+global___ReportAddressesResponse = ReportAddressesResponse
 
 class ForgetRendererRequest(google.protobuf.message.Message):
     """The renderer to forget."""

@@ -27,10 +27,19 @@ class BackendServiceStub:
     on, status names the balancer if it fails or stops to report.
     """
 
+    ReportAddresses: grpc.UnaryUnaryMultiCallable[
+        roster.v1.backend_pb2.ReportAddressesRequest,
+        roster.v1.backend_pb2.ReportAddressesResponse]
+    """ReportAddresses says from which addresses the caller's host reaches the nodes.
+    It has an effect only if the host has joined as a balancer or a verifier.
+    """
+
     ForgetRenderer: grpc.UnaryUnaryMultiCallable[
         roster.v1.backend_pb2.ForgetRendererRequest,
         roster.v1.backend_pb2.ForgetRendererResponse]
-    """ForgetRenderer deletes the last report of a renderer."""
+    """ForgetRenderer deletes the last report of a renderer. The nodes then stop to
+    trust its balancer.
+    """
 
 
 class BackendServiceServicer(metaclass=abc.ABCMeta):
@@ -62,11 +71,23 @@ class BackendServiceServicer(metaclass=abc.ABCMeta):
         pass
 
     @abc.abstractmethod
+    def ReportAddresses(self,
+        request: roster.v1.backend_pb2.ReportAddressesRequest,
+        context: grpc.ServicerContext,
+    ) -> roster.v1.backend_pb2.ReportAddressesResponse:
+        """ReportAddresses says from which addresses the caller's host reaches the nodes.
+        It has an effect only if the host has joined as a balancer or a verifier.
+        """
+        pass
+
+    @abc.abstractmethod
     def ForgetRenderer(self,
         request: roster.v1.backend_pb2.ForgetRendererRequest,
         context: grpc.ServicerContext,
     ) -> roster.v1.backend_pb2.ForgetRendererResponse:
-        """ForgetRenderer deletes the last report of a renderer."""
+        """ForgetRenderer deletes the last report of a renderer. The nodes then stop to
+        trust its balancer.
+        """
         pass
 
 

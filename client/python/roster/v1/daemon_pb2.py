@@ -17,7 +17,7 @@ from roster.v1 import sender_pb2 as roster_dot_v1_dot_sender__pb2
 from roster.v1 import user_group_pb2 as roster_dot_v1_dot_user__group__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xa4\x05\n\x0c\x44\x61\x65monReport\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08software\x18\x02 \x01(\t\x12\x0f\n\x07running\x18\x03 \x01(\x08\x12\x0f\n\x07version\x18\x04 \x01(\t\x12\x15\n\rversion_error\x18\x05 \x01(\t\x12\x14\n\x0c\x64isk_version\x18\x06 \x01(\t\x12\x17\n\x0fprogram_changed\x18\x07 \x01(\x08\x12\x16\n\x0e\x63hanged_config\x18\x08 \x01(\t\x12&\n\x05queue\x18\t \x01(\x0b\x32\x17.roster.v1.QueueSummary\x12\x13\n\x0bmoves_queue\x18\n \x01(\x08\x12*\n\x04move\x18\x0b \x01(\x0b\x32\x1c.roster.v1.QueueMoveProgress\x12&\n\tstore_use\x18\x0c \x01(\x0b\x32\x13.roster.v1.StoreUse\x12*\n\x08handover\x18\r \x01(\x0b\x32\x18.roster.v1.QueueHandover\x12#\n\x04push\x18\x0e \x01(\x0b\x32\x15.roster.v1.PushShards\x12\x30\n\x0c\x63\x65rtificates\x18\x0f \x03(\x0b\x32\x1a.roster.v1.MailCertificate\x12!\n\x06sender\x18\x10 \x01(\x0b\x32\x11.roster.v1.Sender\x12$\n\x05users\x18\x11 \x01(\x0b\x32\x15.roster.v1.UserReport\x12!\n\x04\x66low\x18\x12 \x01(\x0b\x32\x13.roster.v1.MailFlow\x12\x1a\n\x12\x64\x65liveries_unknown\x18\x13 \x01(\x08\x12&\n\x05trust\x18( \x01(\x0b\x32\x17.roster.v1.AddressTrust\x12\x30\n\x0estore_timeouts\x18- \x01(\x0b\x32\x18.roster.v1.StoreTimeouts\"F\n\rStoreTimeouts\x12\x12\n\npostgresql\x18\x01 \x01(\x08\x12\x10\n\x08too_long\x18\x02 \x03(\t\x12\x0f\n\x07unknown\x18\x03 \x01(\t\"w\n\x0c\x41\x64\x64ressTrust\x12#\n\x05lists\x18\x01 \x03(\x0b\x32\x14.roster.v1.TrustList\x12\x12\n\nincomplete\x18\x02 \x01(\x08\x12\x15\n\rawaits_header\x18\x03 \x01(\x08\x12\x17\n\x0funguarded_ports\x18\x04 \x03(\r\"P\n\tTrustList\x12\x0f\n\x07setting\x18\x01 \x01(\t\x12\r\n\x05ports\x18\x02 \x03(\r\x12\x10\n\x08networks\x18\x03 \x03(\t\x12\x11\n\tbalancers\x18\x04 \x03(\t\"B\n\nPushShards\x12\r\n\x05total\x18\x01 \x01(\r\x12\x0e\n\x06shards\x18\x02 \x03(\r\x12\x15\n\rneeds_restart\x18\x03 \x01(\x08\"K\n\x08StoreUse\x12\r\n\x05store\x18\x01 \x01(\t\x12\x0e\n\x06series\x18\x02 \x01(\t\x12\x0e\n\x06ticket\x18\x03 \x01(\t\x12\x10\n\x08\x61\x64mitted\x18\x04 \x01(\x08\".\n\x0bStoreAnswer\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0f\n\x07refusal\x18\x02 \x01(\tB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16roster/v1/daemon.proto\x12\troster.v1\x1a roster/v1/mail_certificate.proto\x1a\x15roster/v1/queue.proto\x1a\x16roster/v1/sender.proto\x1a\x1aroster/v1/user_group.proto\"\xa4\x05\n\x0c\x44\x61\x65monReport\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x10\n\x08software\x18\x02 \x01(\t\x12\x0f\n\x07running\x18\x03 \x01(\x08\x12\x0f\n\x07version\x18\x04 \x01(\t\x12\x15\n\rversion_error\x18\x05 \x01(\t\x12\x14\n\x0c\x64isk_version\x18\x06 \x01(\t\x12\x17\n\x0fprogram_changed\x18\x07 \x01(\x08\x12\x16\n\x0e\x63hanged_config\x18\x08 \x01(\t\x12&\n\x05queue\x18\t \x01(\x0b\x32\x17.roster.v1.QueueSummary\x12\x13\n\x0bmoves_queue\x18\n \x01(\x08\x12*\n\x04move\x18\x0b \x01(\x0b\x32\x1c.roster.v1.QueueMoveProgress\x12&\n\tstore_use\x18\x0c \x01(\x0b\x32\x13.roster.v1.StoreUse\x12*\n\x08handover\x18\r \x01(\x0b\x32\x18.roster.v1.QueueHandover\x12#\n\x04push\x18\x0e \x01(\x0b\x32\x15.roster.v1.PushShards\x12\x30\n\x0c\x63\x65rtificates\x18\x0f \x03(\x0b\x32\x1a.roster.v1.MailCertificate\x12!\n\x06sender\x18\x10 \x01(\x0b\x32\x11.roster.v1.Sender\x12$\n\x05users\x18\x11 \x01(\x0b\x32\x15.roster.v1.UserReport\x12!\n\x04\x66low\x18\x12 \x01(\x0b\x32\x13.roster.v1.MailFlow\x12\x1a\n\x12\x64\x65liveries_unknown\x18\x13 \x01(\x08\x12&\n\x05trust\x18( \x01(\x0b\x32\x17.roster.v1.AddressTrust\x12\x30\n\x0estore_timeouts\x18- \x01(\x0b\x32\x18.roster.v1.StoreTimeouts\"F\n\rStoreTimeouts\x12\x12\n\npostgresql\x18\x01 \x01(\x08\x12\x10\n\x08too_long\x18\x02 \x03(\t\x12\x0f\n\x07unknown\x18\x03 \x01(\t\"\xaf\x01\n\x0c\x41\x64\x64ressTrust\x12#\n\x05lists\x18\x01 \x03(\x0b\x32\x14.roster.v1.TrustList\x12\x12\n\nincomplete\x18\x02 \x01(\x08\x12\x15\n\rawaits_header\x18\x03 \x01(\x08\x12\x17\n\x0funguarded_ports\x18\x04 \x03(\r\x12\x1a\n\x12\x61\x64mitted_balancers\x18\x05 \x03(\t\x12\x1a\n\x12\x61\x64mission_obstacle\x18\x06 \x01(\t\"P\n\tTrustList\x12\x0f\n\x07setting\x18\x01 \x01(\t\x12\r\n\x05ports\x18\x02 \x03(\r\x12\x10\n\x08networks\x18\x03 \x03(\t\x12\x11\n\tbalancers\x18\x04 \x03(\t\"B\n\nPushShards\x12\r\n\x05total\x18\x01 \x01(\r\x12\x0e\n\x06shards\x18\x02 \x03(\r\x12\x15\n\rneeds_restart\x18\x03 \x01(\x08\"K\n\x08StoreUse\x12\r\n\x05store\x18\x01 \x01(\t\x12\x0e\n\x06series\x18\x02 \x01(\t\x12\x0e\n\x06ticket\x18\x03 \x01(\t\x12\x10\n\x08\x61\x64mitted\x18\x04 \x01(\x08\".\n\x0bStoreAnswer\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0f\n\x07refusal\x18\x02 \x01(\tB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'roster.v1.daemon_pb2', globals())
@@ -29,14 +29,14 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _DAEMONREPORT._serialized_end=823
   _STORETIMEOUTS._serialized_start=825
   _STORETIMEOUTS._serialized_end=895
-  _ADDRESSTRUST._serialized_start=897
-  _ADDRESSTRUST._serialized_end=1016
-  _TRUSTLIST._serialized_start=1018
-  _TRUSTLIST._serialized_end=1098
-  _PUSHSHARDS._serialized_start=1100
-  _PUSHSHARDS._serialized_end=1166
-  _STOREUSE._serialized_start=1168
-  _STOREUSE._serialized_end=1243
-  _STOREANSWER._serialized_start=1245
-  _STOREANSWER._serialized_end=1291
+  _ADDRESSTRUST._serialized_start=898
+  _ADDRESSTRUST._serialized_end=1073
+  _TRUSTLIST._serialized_start=1075
+  _TRUSTLIST._serialized_end=1155
+  _PUSHSHARDS._serialized_start=1157
+  _PUSHSHARDS._serialized_end=1223
+  _STOREUSE._serialized_start=1225
+  _STOREUSE._serialized_end=1300
+  _STOREANSWER._serialized_start=1302
+  _STOREANSWER._serialized_end=1348
 # @@protoc_insertion_point(module_scope)

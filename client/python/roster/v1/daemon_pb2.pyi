@@ -186,6 +186,8 @@ class AddressTrust(google.protobuf.message.Message):
     INCOMPLETE_FIELD_NUMBER: builtins.int
     AWAITS_HEADER_FIELD_NUMBER: builtins.int
     UNGUARDED_PORTS_FIELD_NUMBER: builtins.int
+    ADMITTED_BALANCERS_FIELD_NUMBER: builtins.int
+    ADMISSION_OBSTACLE_FIELD_NUMBER: builtins.int
     @property
     def lists(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TrustList]:
         """At most 16."""
@@ -204,14 +206,25 @@ class AddressTrust(google.protobuf.message.Message):
         missing.
         """
         pass
+    @property
+    def admitted_balancers(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
+        """The balancers of HeartbeatAck.callers for which the daemon is ready. At most 64."""
+        pass
+    admission_obstacle: typing.Text
+    """Why the agent does not make it ready for the other ones, and the fix. Empty
+    while the agent works on that.
+    """
+
     def __init__(self,
         *,
         lists: typing.Optional[typing.Iterable[global___TrustList]] = ...,
         incomplete: builtins.bool = ...,
         awaits_header: builtins.bool = ...,
         unguarded_ports: typing.Optional[typing.Iterable[builtins.int]] = ...,
+        admitted_balancers: typing.Optional[typing.Iterable[typing.Text]] = ...,
+        admission_obstacle: typing.Text = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["awaits_header",b"awaits_header","incomplete",b"incomplete","lists",b"lists","unguarded_ports",b"unguarded_ports"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["admission_obstacle",b"admission_obstacle","admitted_balancers",b"admitted_balancers","awaits_header",b"awaits_header","incomplete",b"incomplete","lists",b"lists","unguarded_ports",b"unguarded_ports"]) -> None: ...
 global___AddressTrust = AddressTrust
 
 class TrustList(google.protobuf.message.Message):
@@ -236,7 +249,7 @@ class TrustList(google.protobuf.message.Message):
         pass
     @property
     def balancers(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[typing.Text]:
-        """The entries of the agent's `balancer.allow` that it has. At most 64."""
+        """The balancers that the agent knows, and that it has. At most 64."""
         pass
     def __init__(self,
         *,

@@ -54,7 +54,8 @@ type AgentConfig struct {
 	// file `freeze` in dir.
 	FreezeFile string          `protobuf:"bytes,13,opt,name=freeze_file,json=freezeFile,proto3" json:"freeze_file,omitempty"`
 	Daemons    []*DaemonConfig `protobuf:"bytes,14,rep,name=daemons,proto3" json:"daemons,omitempty"`
-	// A port that answers the health checks of load balancers. Default: none.
+	// A port that answers the health checks of load balancers. Default: port 7410,
+	// once a host has joined as a balancer.
 	Balancer *BalancerConfig `protobuf:"bytes,15,opt,name=balancer,proto3" json:"balancer,omitempty"`
 	// Powers another host off, and exits with 0 only once it is off. {node} stands
 	// for the id of its node. Only pools with `users` need it.
@@ -240,8 +241,8 @@ type BalancerConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// An IP address with a port, or :PORT for all addresses. Required.
 	Listen string `protobuf:"bytes,1,opt,name=listen,proto3" json:"listen,omitempty"`
-	// The addresses and networks of the balancers, which may ask. Required,
-	// unless health_checks is set.
+	// The addresses and networks of the balancers that have not joined with a
+	// balancer's token. All balancers may ask.
 	Allow []string `protobuf:"bytes,2,rep,name=allow,proto3" json:"allow,omitempty"`
 	// Further ones that may ask, and whose address no client gets: the health
 	// checks of a balancer that keeps the clients' addresses.

@@ -342,6 +342,7 @@ type Command struct {
 	//	*Command_ConfirmFenced
 	//	*Command_ReportVerifier
 	//	*Command_ForgetVerifier
+	//	*Command_PutHostAddresses
 	//	*Command_NoteIncident
 	//	*Command_NoteSessions
 	//	*Command_NoteBalancer
@@ -874,6 +875,15 @@ func (x *Command) GetForgetVerifier() *ForgetVerifier {
 	return nil
 }
 
+func (x *Command) GetPutHostAddresses() *PutHostAddresses {
+	if x != nil {
+		if x, ok := x.Command.(*Command_PutHostAddresses); ok {
+			return x.PutHostAddresses
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetNoteIncident() *NoteIncident {
 	if x != nil {
 		if x, ok := x.Command.(*Command_NoteIncident); ok {
@@ -1130,6 +1140,10 @@ type Command_ForgetVerifier struct {
 	ForgetVerifier *ForgetVerifier `protobuf:"bytes,77,opt,name=forget_verifier,json=forgetVerifier,proto3,oneof"`
 }
 
+type Command_PutHostAddresses struct {
+	PutHostAddresses *PutHostAddresses `protobuf:"bytes,78,opt,name=put_host_addresses,json=putHostAddresses,proto3,oneof"`
+}
+
 type Command_NoteIncident struct {
 	NoteIncident *NoteIncident `protobuf:"bytes,80,opt,name=note_incident,json=noteIncident,proto3,oneof"`
 }
@@ -1254,6 +1268,8 @@ func (*Command_ReportVerifier) isCommand_Command() {}
 
 func (*Command_ForgetVerifier) isCommand_Command() {}
 
+func (*Command_PutHostAddresses) isCommand_Command() {}
+
 func (*Command_NoteIncident) isCommand_Command() {}
 
 func (*Command_NoteSessions) isCommand_Command() {}
@@ -1317,6 +1333,51 @@ func (x *ConfirmZone) GetHasSecondaries() bool {
 	return false
 }
 
+// PutHostAddresses replaces the addresses of the caller's TrustedHost.
+type PutHostAddresses struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addresses     []string               `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutHostAddresses) Reset() {
+	*x = PutHostAddresses{}
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutHostAddresses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutHostAddresses) ProtoMessage() {}
+
+func (x *PutHostAddresses) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutHostAddresses.ProtoReflect.Descriptor instead.
+func (*PutHostAddresses) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *PutHostAddresses) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 // ReportRenderer stores whether a balancer runs the current file.
 type ReportRenderer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1334,7 +1395,7 @@ type ReportRenderer struct {
 
 func (x *ReportRenderer) Reset() {
 	*x = ReportRenderer{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1346,7 +1407,7 @@ func (x *ReportRenderer) String() string {
 func (*ReportRenderer) ProtoMessage() {}
 
 func (x *ReportRenderer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[6]
+	mi := &file_roster_store_v1_command_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1359,7 +1420,7 @@ func (x *ReportRenderer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRenderer.ProtoReflect.Descriptor instead.
 func (*ReportRenderer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{6}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReportRenderer) GetName() string {
@@ -1431,7 +1492,7 @@ type NoteBalancer struct {
 
 func (x *NoteBalancer) Reset() {
 	*x = NoteBalancer{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +1504,7 @@ func (x *NoteBalancer) String() string {
 func (*NoteBalancer) ProtoMessage() {}
 
 func (x *NoteBalancer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[7]
+	mi := &file_roster_store_v1_command_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +1517,7 @@ func (x *NoteBalancer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBalancer.ProtoReflect.Descriptor instead.
 func (*NoteBalancer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{7}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NoteBalancer) GetName() string {
@@ -1493,7 +1554,7 @@ type SetUnproven struct {
 
 func (x *SetUnproven) Reset() {
 	*x = SetUnproven{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1566,7 @@ func (x *SetUnproven) String() string {
 func (*SetUnproven) ProtoMessage() {}
 
 func (x *SetUnproven) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[8]
+	mi := &file_roster_store_v1_command_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1579,7 @@ func (x *SetUnproven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUnproven.ProtoReflect.Descriptor instead.
 func (*SetUnproven) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{8}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetUnproven) GetNode() string {
@@ -1552,7 +1613,7 @@ type ForgetRenderer struct {
 
 func (x *ForgetRenderer) Reset() {
 	*x = ForgetRenderer{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1625,7 @@ func (x *ForgetRenderer) String() string {
 func (*ForgetRenderer) ProtoMessage() {}
 
 func (x *ForgetRenderer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[9]
+	mi := &file_roster_store_v1_command_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1638,7 @@ func (x *ForgetRenderer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetRenderer.ProtoReflect.Descriptor instead.
 func (*ForgetRenderer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{9}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForgetRenderer) GetName() string {
@@ -1603,7 +1664,7 @@ type ReportVerifier struct {
 
 func (x *ReportVerifier) Reset() {
 	*x = ReportVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1676,7 @@ func (x *ReportVerifier) String() string {
 func (*ReportVerifier) ProtoMessage() {}
 
 func (x *ReportVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[10]
+	mi := &file_roster_store_v1_command_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1689,7 @@ func (x *ReportVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportVerifier.ProtoReflect.Descriptor instead.
 func (*ReportVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{10}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReportVerifier) GetName() string {
@@ -1680,7 +1741,7 @@ type NoteIncident struct {
 
 func (x *NoteIncident) Reset() {
 	*x = NoteIncident{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1753,7 @@ func (x *NoteIncident) String() string {
 func (*NoteIncident) ProtoMessage() {}
 
 func (x *NoteIncident) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[11]
+	mi := &file_roster_store_v1_command_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1766,7 @@ func (x *NoteIncident) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteIncident.ProtoReflect.Descriptor instead.
 func (*NoteIncident) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{11}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *NoteIncident) GetIncident() *v1.Incident {
@@ -1749,7 +1810,7 @@ type NoteSessions struct {
 
 func (x *NoteSessions) Reset() {
 	*x = NoteSessions{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +1822,7 @@ func (x *NoteSessions) String() string {
 func (*NoteSessions) ProtoMessage() {}
 
 func (x *NoteSessions) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[12]
+	mi := &file_roster_store_v1_command_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +1835,7 @@ func (x *NoteSessions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteSessions.ProtoReflect.Descriptor instead.
 func (*NoteSessions) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{12}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *NoteSessions) GetKind() string {
@@ -1829,7 +1890,7 @@ type ForgetVerifier struct {
 
 func (x *ForgetVerifier) Reset() {
 	*x = ForgetVerifier{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +1902,7 @@ func (x *ForgetVerifier) String() string {
 func (*ForgetVerifier) ProtoMessage() {}
 
 func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[13]
+	mi := &file_roster_store_v1_command_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +1915,7 @@ func (x *ForgetVerifier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetVerifier.ProtoReflect.Descriptor instead.
 func (*ForgetVerifier) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{13}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ForgetVerifier) GetName() string {
@@ -1877,7 +1938,7 @@ type ResizePools struct {
 
 func (x *ResizePools) Reset() {
 	*x = ResizePools{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1950,7 @@ func (x *ResizePools) String() string {
 func (*ResizePools) ProtoMessage() {}
 
 func (x *ResizePools) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[14]
+	mi := &file_roster_store_v1_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1963,7 @@ func (x *ResizePools) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizePools.ProtoReflect.Descriptor instead.
 func (*ResizePools) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{14}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ResizePools) GetBasis() uint64 {
@@ -1929,7 +1990,7 @@ type InitCluster struct {
 
 func (x *InitCluster) Reset() {
 	*x = InitCluster{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1941,7 +2002,7 @@ func (x *InitCluster) String() string {
 func (*InitCluster) ProtoMessage() {}
 
 func (x *InitCluster) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[15]
+	mi := &file_roster_store_v1_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1954,7 +2015,7 @@ func (x *InitCluster) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitCluster.ProtoReflect.Descriptor instead.
 func (*InitCluster) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{15}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InitCluster) GetCluster() *v1.Cluster {
@@ -1974,7 +2035,7 @@ type PutMember struct {
 
 func (x *PutMember) Reset() {
 	*x = PutMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2047,7 @@ func (x *PutMember) String() string {
 func (*PutMember) ProtoMessage() {}
 
 func (x *PutMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[16]
+	mi := &file_roster_store_v1_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2060,7 @@ func (x *PutMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutMember.ProtoReflect.Descriptor instead.
 func (*PutMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{16}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PutMember) GetMember() *v1.Member {
@@ -2021,7 +2082,7 @@ type CompareStates struct {
 
 func (x *CompareStates) Reset() {
 	*x = CompareStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2094,7 @@ func (x *CompareStates) String() string {
 func (*CompareStates) ProtoMessage() {}
 
 func (x *CompareStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[17]
+	mi := &file_roster_store_v1_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2107,7 @@ func (x *CompareStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareStates.ProtoReflect.Descriptor instead.
 func (*CompareStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{17}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CompareStates) GetDiverged() []string {
@@ -2066,7 +2127,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2139,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[18]
+	mi := &file_roster_store_v1_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2152,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{18}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveMember) GetId() string {
@@ -2128,7 +2189,7 @@ type ApplyTopology struct {
 
 func (x *ApplyTopology) Reset() {
 	*x = ApplyTopology{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2140,7 +2201,7 @@ func (x *ApplyTopology) String() string {
 func (*ApplyTopology) ProtoMessage() {}
 
 func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[19]
+	mi := &file_roster_store_v1_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2153,7 +2214,7 @@ func (x *ApplyTopology) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyTopology.ProtoReflect.Descriptor instead.
 func (*ApplyTopology) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{19}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ApplyTopology) GetTopology() *v1.Topology {
@@ -2246,7 +2307,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2319,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[20]
+	mi := &file_roster_store_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2332,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RegisterNode) GetId() string {
@@ -2364,7 +2425,7 @@ type ReportNode struct {
 
 func (x *ReportNode) Reset() {
 	*x = ReportNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2376,7 +2437,7 @@ func (x *ReportNode) String() string {
 func (*ReportNode) ProtoMessage() {}
 
 func (x *ReportNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[21]
+	mi := &file_roster_store_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2389,7 +2450,7 @@ func (x *ReportNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportNode.ProtoReflect.Descriptor instead.
 func (*ReportNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReportNode) GetId() string {
@@ -2461,7 +2522,7 @@ type SetNodeStates struct {
 
 func (x *SetNodeStates) Reset() {
 	*x = SetNodeStates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2534,7 @@ func (x *SetNodeStates) String() string {
 func (*SetNodeStates) ProtoMessage() {}
 
 func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[22]
+	mi := &file_roster_store_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2547,7 @@ func (x *SetNodeStates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeStates.ProtoReflect.Descriptor instead.
 func (*SetNodeStates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetNodeStates) GetChanges() []*NodeStateChange {
@@ -2516,7 +2577,7 @@ type SafeModeChange struct {
 
 func (x *SafeModeChange) Reset() {
 	*x = SafeModeChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2528,7 +2589,7 @@ func (x *SafeModeChange) String() string {
 func (*SafeModeChange) ProtoMessage() {}
 
 func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[23]
+	mi := &file_roster_store_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2541,7 +2602,7 @@ func (x *SafeModeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SafeModeChange.ProtoReflect.Descriptor instead.
 func (*SafeModeChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SafeModeChange) GetSafeMode() *v1.SafeMode {
@@ -2575,7 +2636,7 @@ type NodeStateChange struct {
 
 func (x *NodeStateChange) Reset() {
 	*x = NodeStateChange{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2587,7 +2648,7 @@ func (x *NodeStateChange) String() string {
 func (*NodeStateChange) ProtoMessage() {}
 
 func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[24]
+	mi := &file_roster_store_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2600,7 +2661,7 @@ func (x *NodeStateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStateChange.ProtoReflect.Descriptor instead.
 func (*NodeStateChange) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NodeStateChange) GetId() string {
@@ -2654,7 +2715,7 @@ type UpdateNode struct {
 
 func (x *UpdateNode) Reset() {
 	*x = UpdateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2727,7 @@ func (x *UpdateNode) String() string {
 func (*UpdateNode) ProtoMessage() {}
 
 func (x *UpdateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[25]
+	mi := &file_roster_store_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2740,7 @@ func (x *UpdateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNode.ProtoReflect.Descriptor instead.
 func (*UpdateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UpdateNode) GetId() string {
@@ -2744,7 +2805,7 @@ type CordonNode struct {
 
 func (x *CordonNode) Reset() {
 	*x = CordonNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2817,7 @@ func (x *CordonNode) String() string {
 func (*CordonNode) ProtoMessage() {}
 
 func (x *CordonNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[26]
+	mi := &file_roster_store_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2830,7 @@ func (x *CordonNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CordonNode.ProtoReflect.Descriptor instead.
 func (*CordonNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CordonNode) GetId() string {
@@ -2824,7 +2885,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +2897,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[27]
+	mi := &file_roster_store_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +2910,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DrainNode) GetId() string {
@@ -2916,7 +2977,7 @@ type ActivateNode struct {
 
 func (x *ActivateNode) Reset() {
 	*x = ActivateNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +2989,7 @@ func (x *ActivateNode) String() string {
 func (*ActivateNode) ProtoMessage() {}
 
 func (x *ActivateNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[28]
+	mi := &file_roster_store_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3002,7 @@ func (x *ActivateNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateNode.ProtoReflect.Descriptor instead.
 func (*ActivateNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ActivateNode) GetId() string {
@@ -2983,7 +3044,7 @@ type AdoptNode struct {
 
 func (x *AdoptNode) Reset() {
 	*x = AdoptNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +3056,7 @@ func (x *AdoptNode) String() string {
 func (*AdoptNode) ProtoMessage() {}
 
 func (x *AdoptNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[29]
+	mi := &file_roster_store_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +3069,7 @@ func (x *AdoptNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptNode.ProtoReflect.Descriptor instead.
 func (*AdoptNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AdoptNode) GetId() string {
@@ -3038,7 +3099,7 @@ type RetryNode struct {
 
 func (x *RetryNode) Reset() {
 	*x = RetryNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3111,7 @@ func (x *RetryNode) String() string {
 func (*RetryNode) ProtoMessage() {}
 
 func (x *RetryNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[30]
+	mi := &file_roster_store_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3124,7 @@ func (x *RetryNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNode.ProtoReflect.Descriptor instead.
 func (*RetryNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RetryNode) GetId() string {
@@ -3104,7 +3165,7 @@ type MoveQueue struct {
 
 func (x *MoveQueue) Reset() {
 	*x = MoveQueue{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3116,7 +3177,7 @@ func (x *MoveQueue) String() string {
 func (*MoveQueue) ProtoMessage() {}
 
 func (x *MoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[31]
+	mi := &file_roster_store_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3190,7 @@ func (x *MoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQueue.ProtoReflect.Descriptor instead.
 func (*MoveQueue) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MoveQueue) GetId() string {
@@ -3201,7 +3262,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3213,7 +3274,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[32]
+	mi := &file_roster_store_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3226,7 +3287,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplaceNode) GetId() string {
@@ -3263,7 +3324,7 @@ type CreateFreeze struct {
 
 func (x *CreateFreeze) Reset() {
 	*x = CreateFreeze{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3275,7 +3336,7 @@ func (x *CreateFreeze) String() string {
 func (*CreateFreeze) ProtoMessage() {}
 
 func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[33]
+	mi := &file_roster_store_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3288,7 +3349,7 @@ func (x *CreateFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateFreeze.ProtoReflect.Descriptor instead.
 func (*CreateFreeze) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CreateFreeze) GetFreeze() *v1.Freeze {
@@ -3317,7 +3378,7 @@ type DeleteFreezes struct {
 
 func (x *DeleteFreezes) Reset() {
 	*x = DeleteFreezes{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3390,7 @@ func (x *DeleteFreezes) String() string {
 func (*DeleteFreezes) ProtoMessage() {}
 
 func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[34]
+	mi := &file_roster_store_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3403,7 @@ func (x *DeleteFreezes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteFreezes.ProtoReflect.Descriptor instead.
 func (*DeleteFreezes) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteFreezes) GetId() string {
@@ -3381,7 +3442,7 @@ type ExitSafeMode struct {
 
 func (x *ExitSafeMode) Reset() {
 	*x = ExitSafeMode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3393,7 +3454,7 @@ func (x *ExitSafeMode) String() string {
 func (*ExitSafeMode) ProtoMessage() {}
 
 func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[35]
+	mi := &file_roster_store_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3406,7 +3467,7 @@ func (x *ExitSafeMode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExitSafeMode.ProtoReflect.Descriptor instead.
 func (*ExitSafeMode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExitSafeMode) GetExpireTime() *timestamppb.Timestamp {
@@ -3444,7 +3505,7 @@ type DecidePlan struct {
 
 func (x *DecidePlan) Reset() {
 	*x = DecidePlan{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3517,7 @@ func (x *DecidePlan) String() string {
 func (*DecidePlan) ProtoMessage() {}
 
 func (x *DecidePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[36]
+	mi := &file_roster_store_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3530,7 @@ func (x *DecidePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecidePlan.ProtoReflect.Descriptor instead.
 func (*DecidePlan) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DecidePlan) GetApproval() *v1.Approval {
@@ -3501,7 +3562,7 @@ type SettleRollout struct {
 
 func (x *SettleRollout) Reset() {
 	*x = SettleRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3574,7 @@ func (x *SettleRollout) String() string {
 func (*SettleRollout) ProtoMessage() {}
 
 func (x *SettleRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[37]
+	mi := &file_roster_store_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3587,7 @@ func (x *SettleRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRollout.ProtoReflect.Descriptor instead.
 func (*SettleRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SettleRollout) GetRevision() uint64 {
@@ -3565,7 +3626,7 @@ type NoteAgent struct {
 
 func (x *NoteAgent) Reset() {
 	*x = NoteAgent{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3638,7 @@ func (x *NoteAgent) String() string {
 func (*NoteAgent) ProtoMessage() {}
 
 func (x *NoteAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[38]
+	mi := &file_roster_store_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3651,7 @@ func (x *NoteAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAgent.ProtoReflect.Descriptor instead.
 func (*NoteAgent) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NoteAgent) GetId() string {
@@ -3634,7 +3695,7 @@ type RaiseEpoch struct {
 
 func (x *RaiseEpoch) Reset() {
 	*x = RaiseEpoch{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3646,7 +3707,7 @@ func (x *RaiseEpoch) String() string {
 func (*RaiseEpoch) ProtoMessage() {}
 
 func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[39]
+	mi := &file_roster_store_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3659,7 +3720,7 @@ func (x *RaiseEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseEpoch.ProtoReflect.Descriptor instead.
 func (*RaiseEpoch) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RaiseEpoch) GetEpoch() uint64 {
@@ -3705,7 +3766,7 @@ type RolloutOrder struct {
 
 func (x *RolloutOrder) Reset() {
 	*x = RolloutOrder{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3717,7 +3778,7 @@ func (x *RolloutOrder) String() string {
 func (*RolloutOrder) ProtoMessage() {}
 
 func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[40]
+	mi := &file_roster_store_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3730,7 +3791,7 @@ func (x *RolloutOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RolloutOrder.ProtoReflect.Descriptor instead.
 func (*RolloutOrder) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RolloutOrder) GetOrder() uint64 {
@@ -3809,7 +3870,7 @@ type PauseRollout struct {
 
 func (x *PauseRollout) Reset() {
 	*x = PauseRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3821,7 +3882,7 @@ func (x *PauseRollout) String() string {
 func (*PauseRollout) ProtoMessage() {}
 
 func (x *PauseRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[41]
+	mi := &file_roster_store_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3834,7 +3895,7 @@ func (x *PauseRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRollout.ProtoReflect.Descriptor instead.
 func (*PauseRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PauseRollout) GetPaused() bool {
@@ -3862,7 +3923,7 @@ type AbortRollout struct {
 
 func (x *AbortRollout) Reset() {
 	*x = AbortRollout{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +3935,7 @@ func (x *AbortRollout) String() string {
 func (*AbortRollout) ProtoMessage() {}
 
 func (x *AbortRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[42]
+	mi := &file_roster_store_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +3948,7 @@ func (x *AbortRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRollout.ProtoReflect.Descriptor instead.
 func (*AbortRollout) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AbortRollout) GetReason() string {
@@ -3917,7 +3978,7 @@ type SettleCanary struct {
 
 func (x *SettleCanary) Reset() {
 	*x = SettleCanary{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +3990,7 @@ func (x *SettleCanary) String() string {
 func (*SettleCanary) ProtoMessage() {}
 
 func (x *SettleCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[43]
+	mi := &file_roster_store_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4003,7 @@ func (x *SettleCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCanary.ProtoReflect.Descriptor instead.
 func (*SettleCanary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SettleCanary) GetRevision() uint64 {
@@ -3991,7 +4052,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4003,7 +4064,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[44]
+	mi := &file_roster_store_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4016,7 +4077,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RevokeCertificates) GetParty() string {
@@ -4041,7 +4102,7 @@ type NoteAccess struct {
 
 func (x *NoteAccess) Reset() {
 	*x = NoteAccess{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4053,7 +4114,7 @@ func (x *NoteAccess) String() string {
 func (*NoteAccess) ProtoMessage() {}
 
 func (x *NoteAccess) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[45]
+	mi := &file_roster_store_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4066,7 +4127,7 @@ func (x *NoteAccess) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAccess.ProtoReflect.Descriptor instead.
 func (*NoteAccess) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NoteAccess) GetKind() string {
@@ -4101,7 +4162,7 @@ type AcceptItems struct {
 
 func (x *AcceptItems) Reset() {
 	*x = AcceptItems{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4113,7 +4174,7 @@ func (x *AcceptItems) String() string {
 func (*AcceptItems) ProtoMessage() {}
 
 func (x *AcceptItems) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[46]
+	mi := &file_roster_store_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4126,7 +4187,7 @@ func (x *AcceptItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptItems.ProtoReflect.Descriptor instead.
 func (*AcceptItems) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AcceptItems) GetAcceptances() []*v1.Acceptance {
@@ -4146,7 +4207,7 @@ type WithdrawItems struct {
 
 func (x *WithdrawItems) Reset() {
 	*x = WithdrawItems{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4219,7 @@ func (x *WithdrawItems) String() string {
 func (*WithdrawItems) ProtoMessage() {}
 
 func (x *WithdrawItems) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[47]
+	mi := &file_roster_store_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4232,7 @@ func (x *WithdrawItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawItems.ProtoReflect.Descriptor instead.
 func (*WithdrawItems) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *WithdrawItems) GetItems() []string {
@@ -4193,7 +4254,7 @@ type NoteBackup struct {
 
 func (x *NoteBackup) Reset() {
 	*x = NoteBackup{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4266,7 @@ func (x *NoteBackup) String() string {
 func (*NoteBackup) ProtoMessage() {}
 
 func (x *NoteBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[48]
+	mi := &file_roster_store_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4279,7 @@ func (x *NoteBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteBackup.ProtoReflect.Descriptor instead.
 func (*NoteBackup) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NoteBackup) GetKind() v1.BackupKind {
@@ -4249,7 +4310,7 @@ type RemoveNode struct {
 
 func (x *RemoveNode) Reset() {
 	*x = RemoveNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4322,7 @@ func (x *RemoveNode) String() string {
 func (*RemoveNode) ProtoMessage() {}
 
 func (x *RemoveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[49]
+	mi := &file_roster_store_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4335,7 @@ func (x *RemoveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNode.ProtoReflect.Descriptor instead.
 func (*RemoveNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RemoveNode) GetId() string {
@@ -4330,7 +4391,7 @@ type MoveAssignments struct {
 
 func (x *MoveAssignments) Reset() {
 	*x = MoveAssignments{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4403,7 @@ func (x *MoveAssignments) String() string {
 func (*MoveAssignments) ProtoMessage() {}
 
 func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[50]
+	mi := &file_roster_store_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4416,7 @@ func (x *MoveAssignments) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveAssignments.ProtoReflect.Descriptor instead.
 func (*MoveAssignments) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MoveAssignments) GetTopologyRevision() uint64 {
@@ -4418,7 +4479,7 @@ type NodeMoves struct {
 
 func (x *NodeMoves) Reset() {
 	*x = NodeMoves{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4430,7 +4491,7 @@ func (x *NodeMoves) String() string {
 func (*NodeMoves) ProtoMessage() {}
 
 func (x *NodeMoves) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[51]
+	mi := &file_roster_store_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4443,7 +4504,7 @@ func (x *NodeMoves) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMoves.ProtoReflect.Descriptor instead.
 func (*NodeMoves) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NodeMoves) GetBasis() *NodeBasis {
@@ -4472,7 +4533,7 @@ type NodeBasis struct {
 
 func (x *NodeBasis) Reset() {
 	*x = NodeBasis{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4484,7 +4545,7 @@ func (x *NodeBasis) String() string {
 func (*NodeBasis) ProtoMessage() {}
 
 func (x *NodeBasis) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[52]
+	mi := &file_roster_store_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4497,7 +4558,7 @@ func (x *NodeBasis) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeBasis.ProtoReflect.Descriptor instead.
 func (*NodeBasis) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NodeBasis) GetNode() string {
@@ -4536,7 +4597,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4548,7 +4609,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[53]
+	mi := &file_roster_store_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4561,7 +4622,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Refusal) GetCode() uint32 {
@@ -4604,7 +4665,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4616,7 +4677,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[54]
+	mi := &file_roster_store_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4629,7 +4690,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -4707,7 +4768,7 @@ type PartRefusal struct {
 
 func (x *PartRefusal) Reset() {
 	*x = PartRefusal{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4719,7 +4780,7 @@ func (x *PartRefusal) String() string {
 func (*PartRefusal) ProtoMessage() {}
 
 func (x *PartRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[55]
+	mi := &file_roster_store_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4732,7 +4793,7 @@ func (x *PartRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartRefusal.ProtoReflect.Descriptor instead.
 func (*PartRefusal) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PartRefusal) GetNode() string {
@@ -4773,7 +4834,7 @@ type FloorInForce struct {
 
 func (x *FloorInForce) Reset() {
 	*x = FloorInForce{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4785,7 +4846,7 @@ func (x *FloorInForce) String() string {
 func (*FloorInForce) ProtoMessage() {}
 
 func (x *FloorInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[56]
+	mi := &file_roster_store_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4798,7 +4859,7 @@ func (x *FloorInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FloorInForce.ProtoReflect.Descriptor instead.
 func (*FloorInForce) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FloorInForce) GetService() string {
@@ -4843,7 +4904,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4855,7 +4916,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[57]
+	mi := &file_roster_store_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4868,7 +4929,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RequestRecord) GetCaller() string {
@@ -4913,7 +4974,7 @@ type RemovedNode struct {
 
 func (x *RemovedNode) Reset() {
 	*x = RemovedNode{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4925,7 +4986,7 @@ func (x *RemovedNode) String() string {
 func (*RemovedNode) ProtoMessage() {}
 
 func (x *RemovedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[58]
+	mi := &file_roster_store_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4938,7 +4999,7 @@ func (x *RemovedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNode.ProtoReflect.Descriptor instead.
 func (*RemovedNode) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RemovedNode) GetId() string {
@@ -4989,7 +5050,7 @@ type Authorities struct {
 
 func (x *Authorities) Reset() {
 	*x = Authorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5062,7 @@ func (x *Authorities) String() string {
 func (*Authorities) ProtoMessage() {}
 
 func (x *Authorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[59]
+	mi := &file_roster_store_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5075,7 @@ func (x *Authorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authorities.ProtoReflect.Descriptor instead.
 func (*Authorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Authorities) GetAuthorities() []*Authority {
@@ -5068,7 +5129,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5141,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[60]
+	mi := &file_roster_store_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5154,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -5128,7 +5189,7 @@ type PutAuthorities struct {
 
 func (x *PutAuthorities) Reset() {
 	*x = PutAuthorities{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5140,7 +5201,7 @@ func (x *PutAuthorities) String() string {
 func (*PutAuthorities) ProtoMessage() {}
 
 func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[61]
+	mi := &file_roster_store_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5153,7 +5214,7 @@ func (x *PutAuthorities) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutAuthorities.ProtoReflect.Descriptor instead.
 func (*PutAuthorities) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PutAuthorities) GetAuthorities() *Authorities {
@@ -5175,7 +5236,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5248,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[62]
+	mi := &file_roster_store_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5261,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Token) GetToken() *v1.JoinToken {
@@ -5230,7 +5291,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5242,7 +5303,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[63]
+	mi := &file_roster_store_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5255,7 +5316,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -5282,7 +5343,7 @@ type DeleteToken struct {
 
 func (x *DeleteToken) Reset() {
 	*x = DeleteToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5294,7 +5355,7 @@ func (x *DeleteToken) String() string {
 func (*DeleteToken) ProtoMessage() {}
 
 func (x *DeleteToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[64]
+	mi := &file_roster_store_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5307,7 +5368,7 @@ func (x *DeleteToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteToken.ProtoReflect.Descriptor instead.
 func (*DeleteToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DeleteToken) GetId() string {
@@ -5334,7 +5395,7 @@ type UseToken struct {
 
 func (x *UseToken) Reset() {
 	*x = UseToken{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5346,7 +5407,7 @@ func (x *UseToken) String() string {
 func (*UseToken) ProtoMessage() {}
 
 func (x *UseToken) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[65]
+	mi := &file_roster_store_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5359,7 +5420,7 @@ func (x *UseToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UseToken.ProtoReflect.Descriptor instead.
 func (*UseToken) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UseToken) GetSecretHash() []byte {
@@ -5410,7 +5471,7 @@ type NoteTokenRefused struct {
 
 func (x *NoteTokenRefused) Reset() {
 	*x = NoteTokenRefused{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5483,7 @@ func (x *NoteTokenRefused) String() string {
 func (*NoteTokenRefused) ProtoMessage() {}
 
 func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[66]
+	mi := &file_roster_store_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5496,7 @@ func (x *NoteTokenRefused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenRefused.ProtoReflect.Descriptor instead.
 func (*NoteTokenRefused) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *NoteTokenRefused) GetReason() *v1.Reason {
@@ -5470,7 +5531,7 @@ type NoteCertificate struct {
 
 func (x *NoteCertificate) Reset() {
 	*x = NoteCertificate{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5482,7 +5543,7 @@ func (x *NoteCertificate) String() string {
 func (*NoteCertificate) ProtoMessage() {}
 
 func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[67]
+	mi := &file_roster_store_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5495,7 +5556,7 @@ func (x *NoteCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCertificate.ProtoReflect.Descriptor instead.
 func (*NoteCertificate) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *NoteCertificate) GetCertificate() *v1.ExpiringCertificate {
@@ -5514,7 +5575,7 @@ type NoteAuthorityExported struct {
 
 func (x *NoteAuthorityExported) Reset() {
 	*x = NoteAuthorityExported{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5526,7 +5587,7 @@ func (x *NoteAuthorityExported) String() string {
 func (*NoteAuthorityExported) ProtoMessage() {}
 
 func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[68]
+	mi := &file_roster_store_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5539,7 +5600,7 @@ func (x *NoteAuthorityExported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteAuthorityExported.ProtoReflect.Descriptor instead.
 func (*NoteAuthorityExported) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 // StartMaintenance stores a new maintenance.
@@ -5561,7 +5622,7 @@ type StartMaintenance struct {
 
 func (x *StartMaintenance) Reset() {
 	*x = StartMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5573,7 +5634,7 @@ func (x *StartMaintenance) String() string {
 func (*StartMaintenance) ProtoMessage() {}
 
 func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[69]
+	mi := &file_roster_store_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5586,7 +5647,7 @@ func (x *StartMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartMaintenance.ProtoReflect.Descriptor instead.
 func (*StartMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StartMaintenance) GetNodes() []string {
@@ -5643,7 +5704,7 @@ type AskMaintenance struct {
 
 func (x *AskMaintenance) Reset() {
 	*x = AskMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5655,7 +5716,7 @@ func (x *AskMaintenance) String() string {
 func (*AskMaintenance) ProtoMessage() {}
 
 func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[70]
+	mi := &file_roster_store_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5668,7 +5729,7 @@ func (x *AskMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskMaintenance.ProtoReflect.Descriptor instead.
 func (*AskMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AskMaintenance) GetRun() uint64 {
@@ -5712,7 +5773,7 @@ type AdvanceMaintenance struct {
 
 func (x *AdvanceMaintenance) Reset() {
 	*x = AdvanceMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5785,7 @@ func (x *AdvanceMaintenance) String() string {
 func (*AdvanceMaintenance) ProtoMessage() {}
 
 func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[71]
+	mi := &file_roster_store_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5798,7 @@ func (x *AdvanceMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceMaintenance.ProtoReflect.Descriptor instead.
 func (*AdvanceMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AdvanceMaintenance) GetRun() uint64 {
@@ -5834,7 +5895,7 @@ type MemberFacts struct {
 
 func (x *MemberFacts) Reset() {
 	*x = MemberFacts{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5846,7 +5907,7 @@ func (x *MemberFacts) String() string {
 func (*MemberFacts) ProtoMessage() {}
 
 func (x *MemberFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[72]
+	mi := &file_roster_store_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5859,7 +5920,7 @@ func (x *MemberFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFacts.ProtoReflect.Descriptor instead.
 func (*MemberFacts) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MemberFacts) GetVoters() []string {
@@ -5904,7 +5965,7 @@ type ReportMaintenance struct {
 
 func (x *ReportMaintenance) Reset() {
 	*x = ReportMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[73]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5916,7 +5977,7 @@ func (x *ReportMaintenance) String() string {
 func (*ReportMaintenance) ProtoMessage() {}
 
 func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[73]
+	mi := &file_roster_store_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5929,7 +5990,7 @@ func (x *ReportMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMaintenance.ProtoReflect.Descriptor instead.
 func (*ReportMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReportMaintenance) GetRun() uint64 {
@@ -5980,7 +6041,7 @@ type ResumeMaintenance struct {
 
 func (x *ResumeMaintenance) Reset() {
 	*x = ResumeMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[74]
+	mi := &file_roster_store_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5992,7 +6053,7 @@ func (x *ResumeMaintenance) String() string {
 func (*ResumeMaintenance) ProtoMessage() {}
 
 func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[74]
+	mi := &file_roster_store_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6005,7 +6066,7 @@ func (x *ResumeMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMaintenance.ProtoReflect.Descriptor instead.
 func (*ResumeMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ResumeMaintenance) GetId() uint64 {
@@ -6032,7 +6093,7 @@ type AbortMaintenance struct {
 
 func (x *AbortMaintenance) Reset() {
 	*x = AbortMaintenance{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[75]
+	mi := &file_roster_store_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6044,7 +6105,7 @@ func (x *AbortMaintenance) String() string {
 func (*AbortMaintenance) ProtoMessage() {}
 
 func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[75]
+	mi := &file_roster_store_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6057,7 +6118,7 @@ func (x *AbortMaintenance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortMaintenance.ProtoReflect.Descriptor instead.
 func (*AbortMaintenance) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AbortMaintenance) GetReason() string {
@@ -6079,7 +6140,7 @@ type PutUserTable struct {
 
 func (x *PutUserTable) Reset() {
 	*x = PutUserTable{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[76]
+	mi := &file_roster_store_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6091,7 +6152,7 @@ func (x *PutUserTable) String() string {
 func (*PutUserTable) ProtoMessage() {}
 
 func (x *PutUserTable) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[76]
+	mi := &file_roster_store_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6104,7 +6165,7 @@ func (x *PutUserTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutUserTable.ProtoReflect.Descriptor instead.
 func (*PutUserTable) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PutUserTable) GetTable() *v1.UserTable {
@@ -6131,7 +6192,7 @@ type ConfirmFenced struct {
 
 func (x *ConfirmFenced) Reset() {
 	*x = ConfirmFenced{}
-	mi := &file_roster_store_v1_command_proto_msgTypes[77]
+	mi := &file_roster_store_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6143,7 +6204,7 @@ func (x *ConfirmFenced) String() string {
 func (*ConfirmFenced) ProtoMessage() {}
 
 func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_command_proto_msgTypes[77]
+	mi := &file_roster_store_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6156,7 +6217,7 @@ func (x *ConfirmFenced) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmFenced.ProtoReflect.Descriptor instead.
 func (*ConfirmFenced) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_roster_store_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ConfirmFenced) GetId() string {
@@ -6191,7 +6252,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x02 \x01(\x04R\n" +
-	"generation\"\xb7 \n" +
+	"generation\"\x8a!\n" +
 	"\aCommand\x12A\n" +
 	"\finit_cluster\x18\x01 \x01(\v2\x1c.roster.store.v1.InitClusterH\x00R\vinitCluster\x12;\n" +
 	"\n" +
@@ -6261,7 +6322,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x0eput_user_table\x18J \x01(\v2\x1d.roster.store.v1.PutUserTableH\x00R\fputUserTable\x12G\n" +
 	"\x0econfirm_fenced\x18K \x01(\v2\x1e.roster.store.v1.ConfirmFencedH\x00R\rconfirmFenced\x12J\n" +
 	"\x0freport_verifier\x18L \x01(\v2\x1f.roster.store.v1.ReportVerifierH\x00R\x0ereportVerifier\x12J\n" +
-	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifier\x12D\n" +
+	"\x0fforget_verifier\x18M \x01(\v2\x1f.roster.store.v1.ForgetVerifierH\x00R\x0eforgetVerifier\x12Q\n" +
+	"\x12put_host_addresses\x18N \x01(\v2!.roster.store.v1.PutHostAddressesH\x00R\x10putHostAddresses\x12D\n" +
 	"\rnote_incident\x18P \x01(\v2\x1d.roster.store.v1.NoteIncidentH\x00R\fnoteIncident\x12D\n" +
 	"\rnote_sessions\x18Q \x01(\v2\x1d.roster.store.v1.NoteSessionsH\x00R\fnoteSessions\x12D\n" +
 	"\rnote_balancer\x18Z \x01(\v2\x1d.roster.store.v1.NoteBalancerH\x00R\fnoteBalancer\x12A\n" +
@@ -6269,7 +6331,9 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\acommand\"P\n" +
 	"\vConfirmZone\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
-	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"\xd0\x02\n" +
+	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"0\n" +
+	"\x10PutHostAddresses\x12\x1c\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xd0\x02\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
@@ -6666,7 +6730,7 @@ func file_roster_store_v1_command_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_command_proto_rawDescData
 }
 
-var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+var file_roster_store_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_roster_store_v1_command_proto_goTypes = []any{
 	(*Entry)(nil),                  // 0: roster.store.v1.Entry
 	(*Item)(nil),                   // 1: roster.store.v1.Item
@@ -6674,267 +6738,269 @@ var file_roster_store_v1_command_proto_goTypes = []any{
 	(*PlanBasis)(nil),              // 3: roster.store.v1.PlanBasis
 	(*Command)(nil),                // 4: roster.store.v1.Command
 	(*ConfirmZone)(nil),            // 5: roster.store.v1.ConfirmZone
-	(*ReportRenderer)(nil),         // 6: roster.store.v1.ReportRenderer
-	(*NoteBalancer)(nil),           // 7: roster.store.v1.NoteBalancer
-	(*SetUnproven)(nil),            // 8: roster.store.v1.SetUnproven
-	(*ForgetRenderer)(nil),         // 9: roster.store.v1.ForgetRenderer
-	(*ReportVerifier)(nil),         // 10: roster.store.v1.ReportVerifier
-	(*NoteIncident)(nil),           // 11: roster.store.v1.NoteIncident
-	(*NoteSessions)(nil),           // 12: roster.store.v1.NoteSessions
-	(*ForgetVerifier)(nil),         // 13: roster.store.v1.ForgetVerifier
-	(*ResizePools)(nil),            // 14: roster.store.v1.ResizePools
-	(*InitCluster)(nil),            // 15: roster.store.v1.InitCluster
-	(*PutMember)(nil),              // 16: roster.store.v1.PutMember
-	(*CompareStates)(nil),          // 17: roster.store.v1.CompareStates
-	(*RemoveMember)(nil),           // 18: roster.store.v1.RemoveMember
-	(*ApplyTopology)(nil),          // 19: roster.store.v1.ApplyTopology
-	(*RegisterNode)(nil),           // 20: roster.store.v1.RegisterNode
-	(*ReportNode)(nil),             // 21: roster.store.v1.ReportNode
-	(*SetNodeStates)(nil),          // 22: roster.store.v1.SetNodeStates
-	(*SafeModeChange)(nil),         // 23: roster.store.v1.SafeModeChange
-	(*NodeStateChange)(nil),        // 24: roster.store.v1.NodeStateChange
-	(*UpdateNode)(nil),             // 25: roster.store.v1.UpdateNode
-	(*CordonNode)(nil),             // 26: roster.store.v1.CordonNode
-	(*DrainNode)(nil),              // 27: roster.store.v1.DrainNode
-	(*ActivateNode)(nil),           // 28: roster.store.v1.ActivateNode
-	(*AdoptNode)(nil),              // 29: roster.store.v1.AdoptNode
-	(*RetryNode)(nil),              // 30: roster.store.v1.RetryNode
-	(*MoveQueue)(nil),              // 31: roster.store.v1.MoveQueue
-	(*ReplaceNode)(nil),            // 32: roster.store.v1.ReplaceNode
-	(*CreateFreeze)(nil),           // 33: roster.store.v1.CreateFreeze
-	(*DeleteFreezes)(nil),          // 34: roster.store.v1.DeleteFreezes
-	(*ExitSafeMode)(nil),           // 35: roster.store.v1.ExitSafeMode
-	(*DecidePlan)(nil),             // 36: roster.store.v1.DecidePlan
-	(*SettleRollout)(nil),          // 37: roster.store.v1.SettleRollout
-	(*NoteAgent)(nil),              // 38: roster.store.v1.NoteAgent
-	(*RaiseEpoch)(nil),             // 39: roster.store.v1.RaiseEpoch
-	(*RolloutOrder)(nil),           // 40: roster.store.v1.RolloutOrder
-	(*PauseRollout)(nil),           // 41: roster.store.v1.PauseRollout
-	(*AbortRollout)(nil),           // 42: roster.store.v1.AbortRollout
-	(*SettleCanary)(nil),           // 43: roster.store.v1.SettleCanary
-	(*RevokeCertificates)(nil),     // 44: roster.store.v1.RevokeCertificates
-	(*NoteAccess)(nil),             // 45: roster.store.v1.NoteAccess
-	(*AcceptItems)(nil),            // 46: roster.store.v1.AcceptItems
-	(*WithdrawItems)(nil),          // 47: roster.store.v1.WithdrawItems
-	(*NoteBackup)(nil),             // 48: roster.store.v1.NoteBackup
-	(*RemoveNode)(nil),             // 49: roster.store.v1.RemoveNode
-	(*MoveAssignments)(nil),        // 50: roster.store.v1.MoveAssignments
-	(*NodeMoves)(nil),              // 51: roster.store.v1.NodeMoves
-	(*NodeBasis)(nil),              // 52: roster.store.v1.NodeBasis
-	(*Refusal)(nil),                // 53: roster.store.v1.Refusal
-	(*Result)(nil),                 // 54: roster.store.v1.Result
-	(*PartRefusal)(nil),            // 55: roster.store.v1.PartRefusal
-	(*FloorInForce)(nil),           // 56: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 57: roster.store.v1.RequestRecord
-	(*RemovedNode)(nil),            // 58: roster.store.v1.RemovedNode
-	(*Authorities)(nil),            // 59: roster.store.v1.Authorities
-	(*Authority)(nil),              // 60: roster.store.v1.Authority
-	(*PutAuthorities)(nil),         // 61: roster.store.v1.PutAuthorities
-	(*Token)(nil),                  // 62: roster.store.v1.Token
-	(*CreateToken)(nil),            // 63: roster.store.v1.CreateToken
-	(*DeleteToken)(nil),            // 64: roster.store.v1.DeleteToken
-	(*UseToken)(nil),               // 65: roster.store.v1.UseToken
-	(*NoteTokenRefused)(nil),       // 66: roster.store.v1.NoteTokenRefused
-	(*NoteCertificate)(nil),        // 67: roster.store.v1.NoteCertificate
-	(*NoteAuthorityExported)(nil),  // 68: roster.store.v1.NoteAuthorityExported
-	(*StartMaintenance)(nil),       // 69: roster.store.v1.StartMaintenance
-	(*AskMaintenance)(nil),         // 70: roster.store.v1.AskMaintenance
-	(*AdvanceMaintenance)(nil),     // 71: roster.store.v1.AdvanceMaintenance
-	(*MemberFacts)(nil),            // 72: roster.store.v1.MemberFacts
-	(*ReportMaintenance)(nil),      // 73: roster.store.v1.ReportMaintenance
-	(*ResumeMaintenance)(nil),      // 74: roster.store.v1.ResumeMaintenance
-	(*AbortMaintenance)(nil),       // 75: roster.store.v1.AbortMaintenance
-	(*PutUserTable)(nil),           // 76: roster.store.v1.PutUserTable
-	(*ConfirmFenced)(nil),          // 77: roster.store.v1.ConfirmFenced
-	nil,                            // 78: roster.store.v1.UpdateNode.SetLabelsEntry
-	nil,                            // 79: roster.store.v1.FloorInForce.WhereEntry
-	(*timestamppb.Timestamp)(nil),  // 80: google.protobuf.Timestamp
-	(*v1.UnusableServers)(nil),     // 81: roster.v1.UnusableServers
-	(*v1.BalancerRisk)(nil),        // 82: roster.v1.BalancerRisk
-	(*v1.BalancerPort)(nil),        // 83: roster.v1.BalancerPort
-	(v1.PortState)(0),              // 84: roster.v1.PortState
-	(*v1.Unproven)(nil),            // 85: roster.v1.Unproven
-	(*v1.VerifyRound)(nil),         // 86: roster.v1.VerifyRound
-	(*durationpb.Duration)(nil),    // 87: google.protobuf.Duration
-	(*v1.VerifyMailbox)(nil),       // 88: roster.v1.VerifyMailbox
-	(*v1.Incident)(nil),            // 89: roster.v1.Incident
-	(*v1.Reason)(nil),              // 90: roster.v1.Reason
-	(*v1.PoolSize)(nil),            // 91: roster.v1.PoolSize
-	(*v1.Cluster)(nil),             // 92: roster.v1.Cluster
-	(*v1.Member)(nil),              // 93: roster.v1.Member
-	(*v1.Topology)(nil),            // 94: roster.v1.Topology
-	(*v1.NodeClaims)(nil),          // 95: roster.v1.NodeClaims
-	(*v1.ServiceReport)(nil),       // 96: roster.v1.ServiceReport
-	(*v1.SetVersion)(nil),          // 97: roster.v1.SetVersion
-	(*v1.DaemonReport)(nil),        // 98: roster.v1.DaemonReport
-	(*v1.SafeMode)(nil),            // 99: roster.v1.SafeMode
-	(v1.NodeState)(0),              // 100: roster.v1.NodeState
-	(*v1.Freeze)(nil),              // 101: roster.v1.Freeze
-	(*v1.Approval)(nil),            // 102: roster.v1.Approval
-	(*v1.Pause)(nil),               // 103: roster.v1.Pause
-	(*v1.Slot)(nil),                // 104: roster.v1.Slot
-	(*v1.Canary)(nil),              // 105: roster.v1.Canary
-	(*v1.Acceptance)(nil),          // 106: roster.v1.Acceptance
-	(v1.BackupKind)(0),             // 107: roster.v1.BackupKind
-	(*v1.Move)(nil),                // 108: roster.v1.Move
-	(*v1.JoinToken)(nil),           // 109: roster.v1.JoinToken
-	(v1.TokenKind)(0),              // 110: roster.v1.TokenKind
-	(*v1.ExpiringCertificate)(nil), // 111: roster.v1.ExpiringCertificate
-	(*v1.MaintenanceSettings)(nil), // 112: roster.v1.MaintenanceSettings
-	(*v1.ServiceGrade)(nil),        // 113: roster.v1.ServiceGrade
-	(v1.MaintenancePhase)(0),       // 114: roster.v1.MaintenancePhase
-	(v1.MaintenanceOutcome)(0),     // 115: roster.v1.MaintenanceOutcome
-	(*v1.UserTable)(nil),           // 116: roster.v1.UserTable
-	(*v1.LabelValues)(nil),         // 117: roster.v1.LabelValues
+	(*PutHostAddresses)(nil),       // 6: roster.store.v1.PutHostAddresses
+	(*ReportRenderer)(nil),         // 7: roster.store.v1.ReportRenderer
+	(*NoteBalancer)(nil),           // 8: roster.store.v1.NoteBalancer
+	(*SetUnproven)(nil),            // 9: roster.store.v1.SetUnproven
+	(*ForgetRenderer)(nil),         // 10: roster.store.v1.ForgetRenderer
+	(*ReportVerifier)(nil),         // 11: roster.store.v1.ReportVerifier
+	(*NoteIncident)(nil),           // 12: roster.store.v1.NoteIncident
+	(*NoteSessions)(nil),           // 13: roster.store.v1.NoteSessions
+	(*ForgetVerifier)(nil),         // 14: roster.store.v1.ForgetVerifier
+	(*ResizePools)(nil),            // 15: roster.store.v1.ResizePools
+	(*InitCluster)(nil),            // 16: roster.store.v1.InitCluster
+	(*PutMember)(nil),              // 17: roster.store.v1.PutMember
+	(*CompareStates)(nil),          // 18: roster.store.v1.CompareStates
+	(*RemoveMember)(nil),           // 19: roster.store.v1.RemoveMember
+	(*ApplyTopology)(nil),          // 20: roster.store.v1.ApplyTopology
+	(*RegisterNode)(nil),           // 21: roster.store.v1.RegisterNode
+	(*ReportNode)(nil),             // 22: roster.store.v1.ReportNode
+	(*SetNodeStates)(nil),          // 23: roster.store.v1.SetNodeStates
+	(*SafeModeChange)(nil),         // 24: roster.store.v1.SafeModeChange
+	(*NodeStateChange)(nil),        // 25: roster.store.v1.NodeStateChange
+	(*UpdateNode)(nil),             // 26: roster.store.v1.UpdateNode
+	(*CordonNode)(nil),             // 27: roster.store.v1.CordonNode
+	(*DrainNode)(nil),              // 28: roster.store.v1.DrainNode
+	(*ActivateNode)(nil),           // 29: roster.store.v1.ActivateNode
+	(*AdoptNode)(nil),              // 30: roster.store.v1.AdoptNode
+	(*RetryNode)(nil),              // 31: roster.store.v1.RetryNode
+	(*MoveQueue)(nil),              // 32: roster.store.v1.MoveQueue
+	(*ReplaceNode)(nil),            // 33: roster.store.v1.ReplaceNode
+	(*CreateFreeze)(nil),           // 34: roster.store.v1.CreateFreeze
+	(*DeleteFreezes)(nil),          // 35: roster.store.v1.DeleteFreezes
+	(*ExitSafeMode)(nil),           // 36: roster.store.v1.ExitSafeMode
+	(*DecidePlan)(nil),             // 37: roster.store.v1.DecidePlan
+	(*SettleRollout)(nil),          // 38: roster.store.v1.SettleRollout
+	(*NoteAgent)(nil),              // 39: roster.store.v1.NoteAgent
+	(*RaiseEpoch)(nil),             // 40: roster.store.v1.RaiseEpoch
+	(*RolloutOrder)(nil),           // 41: roster.store.v1.RolloutOrder
+	(*PauseRollout)(nil),           // 42: roster.store.v1.PauseRollout
+	(*AbortRollout)(nil),           // 43: roster.store.v1.AbortRollout
+	(*SettleCanary)(nil),           // 44: roster.store.v1.SettleCanary
+	(*RevokeCertificates)(nil),     // 45: roster.store.v1.RevokeCertificates
+	(*NoteAccess)(nil),             // 46: roster.store.v1.NoteAccess
+	(*AcceptItems)(nil),            // 47: roster.store.v1.AcceptItems
+	(*WithdrawItems)(nil),          // 48: roster.store.v1.WithdrawItems
+	(*NoteBackup)(nil),             // 49: roster.store.v1.NoteBackup
+	(*RemoveNode)(nil),             // 50: roster.store.v1.RemoveNode
+	(*MoveAssignments)(nil),        // 51: roster.store.v1.MoveAssignments
+	(*NodeMoves)(nil),              // 52: roster.store.v1.NodeMoves
+	(*NodeBasis)(nil),              // 53: roster.store.v1.NodeBasis
+	(*Refusal)(nil),                // 54: roster.store.v1.Refusal
+	(*Result)(nil),                 // 55: roster.store.v1.Result
+	(*PartRefusal)(nil),            // 56: roster.store.v1.PartRefusal
+	(*FloorInForce)(nil),           // 57: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 58: roster.store.v1.RequestRecord
+	(*RemovedNode)(nil),            // 59: roster.store.v1.RemovedNode
+	(*Authorities)(nil),            // 60: roster.store.v1.Authorities
+	(*Authority)(nil),              // 61: roster.store.v1.Authority
+	(*PutAuthorities)(nil),         // 62: roster.store.v1.PutAuthorities
+	(*Token)(nil),                  // 63: roster.store.v1.Token
+	(*CreateToken)(nil),            // 64: roster.store.v1.CreateToken
+	(*DeleteToken)(nil),            // 65: roster.store.v1.DeleteToken
+	(*UseToken)(nil),               // 66: roster.store.v1.UseToken
+	(*NoteTokenRefused)(nil),       // 67: roster.store.v1.NoteTokenRefused
+	(*NoteCertificate)(nil),        // 68: roster.store.v1.NoteCertificate
+	(*NoteAuthorityExported)(nil),  // 69: roster.store.v1.NoteAuthorityExported
+	(*StartMaintenance)(nil),       // 70: roster.store.v1.StartMaintenance
+	(*AskMaintenance)(nil),         // 71: roster.store.v1.AskMaintenance
+	(*AdvanceMaintenance)(nil),     // 72: roster.store.v1.AdvanceMaintenance
+	(*MemberFacts)(nil),            // 73: roster.store.v1.MemberFacts
+	(*ReportMaintenance)(nil),      // 74: roster.store.v1.ReportMaintenance
+	(*ResumeMaintenance)(nil),      // 75: roster.store.v1.ResumeMaintenance
+	(*AbortMaintenance)(nil),       // 76: roster.store.v1.AbortMaintenance
+	(*PutUserTable)(nil),           // 77: roster.store.v1.PutUserTable
+	(*ConfirmFenced)(nil),          // 78: roster.store.v1.ConfirmFenced
+	nil,                            // 79: roster.store.v1.UpdateNode.SetLabelsEntry
+	nil,                            // 80: roster.store.v1.FloorInForce.WhereEntry
+	(*timestamppb.Timestamp)(nil),  // 81: google.protobuf.Timestamp
+	(*v1.UnusableServers)(nil),     // 82: roster.v1.UnusableServers
+	(*v1.BalancerRisk)(nil),        // 83: roster.v1.BalancerRisk
+	(*v1.BalancerPort)(nil),        // 84: roster.v1.BalancerPort
+	(v1.PortState)(0),              // 85: roster.v1.PortState
+	(*v1.Unproven)(nil),            // 86: roster.v1.Unproven
+	(*v1.VerifyRound)(nil),         // 87: roster.v1.VerifyRound
+	(*durationpb.Duration)(nil),    // 88: google.protobuf.Duration
+	(*v1.VerifyMailbox)(nil),       // 89: roster.v1.VerifyMailbox
+	(*v1.Incident)(nil),            // 90: roster.v1.Incident
+	(*v1.Reason)(nil),              // 91: roster.v1.Reason
+	(*v1.PoolSize)(nil),            // 92: roster.v1.PoolSize
+	(*v1.Cluster)(nil),             // 93: roster.v1.Cluster
+	(*v1.Member)(nil),              // 94: roster.v1.Member
+	(*v1.Topology)(nil),            // 95: roster.v1.Topology
+	(*v1.NodeClaims)(nil),          // 96: roster.v1.NodeClaims
+	(*v1.ServiceReport)(nil),       // 97: roster.v1.ServiceReport
+	(*v1.SetVersion)(nil),          // 98: roster.v1.SetVersion
+	(*v1.DaemonReport)(nil),        // 99: roster.v1.DaemonReport
+	(*v1.SafeMode)(nil),            // 100: roster.v1.SafeMode
+	(v1.NodeState)(0),              // 101: roster.v1.NodeState
+	(*v1.Freeze)(nil),              // 102: roster.v1.Freeze
+	(*v1.Approval)(nil),            // 103: roster.v1.Approval
+	(*v1.Pause)(nil),               // 104: roster.v1.Pause
+	(*v1.Slot)(nil),                // 105: roster.v1.Slot
+	(*v1.Canary)(nil),              // 106: roster.v1.Canary
+	(*v1.Acceptance)(nil),          // 107: roster.v1.Acceptance
+	(v1.BackupKind)(0),             // 108: roster.v1.BackupKind
+	(*v1.Move)(nil),                // 109: roster.v1.Move
+	(*v1.JoinToken)(nil),           // 110: roster.v1.JoinToken
+	(v1.TokenKind)(0),              // 111: roster.v1.TokenKind
+	(*v1.ExpiringCertificate)(nil), // 112: roster.v1.ExpiringCertificate
+	(*v1.MaintenanceSettings)(nil), // 113: roster.v1.MaintenanceSettings
+	(*v1.ServiceGrade)(nil),        // 114: roster.v1.ServiceGrade
+	(v1.MaintenancePhase)(0),       // 115: roster.v1.MaintenancePhase
+	(v1.MaintenanceOutcome)(0),     // 116: roster.v1.MaintenanceOutcome
+	(*v1.UserTable)(nil),           // 117: roster.v1.UserTable
+	(*v1.LabelValues)(nil),         // 118: roster.v1.LabelValues
 }
 var file_roster_store_v1_command_proto_depIdxs = []int32{
 	1,   // 0: roster.store.v1.Entry.items:type_name -> roster.store.v1.Item
-	80,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
+	81,  // 1: roster.store.v1.Envelope.time:type_name -> google.protobuf.Timestamp
 	4,   // 2: roster.store.v1.Envelope.command:type_name -> roster.store.v1.Command
 	3,   // 3: roster.store.v1.Envelope.plan_basis:type_name -> roster.store.v1.PlanBasis
-	15,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
-	16,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
-	18,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
-	19,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
-	20,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
-	21,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
-	22,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
-	25,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
-	26,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
-	49,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
-	50,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
-	27,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
-	28,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
-	29,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
-	32,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
-	33,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
-	34,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
-	35,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
-	36,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
-	37,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
-	38,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
-	39,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
-	41,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
-	42,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
-	43,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
-	17,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
-	30,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
-	14,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
-	69,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
-	70,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
-	71,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
-	73,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
-	74,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
-	75,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
-	61,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
-	63,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
-	64,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
-	65,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
-	66,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
-	67,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
-	44,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
-	68,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
-	45,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
-	46,  // 47: roster.store.v1.Command.accept_items:type_name -> roster.store.v1.AcceptItems
-	47,  // 48: roster.store.v1.Command.withdraw_items:type_name -> roster.store.v1.WithdrawItems
-	48,  // 49: roster.store.v1.Command.note_backup:type_name -> roster.store.v1.NoteBackup
-	31,  // 50: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
-	6,   // 51: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
-	9,   // 52: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
+	16,  // 4: roster.store.v1.Command.init_cluster:type_name -> roster.store.v1.InitCluster
+	17,  // 5: roster.store.v1.Command.put_member:type_name -> roster.store.v1.PutMember
+	19,  // 6: roster.store.v1.Command.remove_member:type_name -> roster.store.v1.RemoveMember
+	20,  // 7: roster.store.v1.Command.apply_topology:type_name -> roster.store.v1.ApplyTopology
+	21,  // 8: roster.store.v1.Command.register_node:type_name -> roster.store.v1.RegisterNode
+	22,  // 9: roster.store.v1.Command.report_node:type_name -> roster.store.v1.ReportNode
+	23,  // 10: roster.store.v1.Command.set_node_states:type_name -> roster.store.v1.SetNodeStates
+	26,  // 11: roster.store.v1.Command.update_node:type_name -> roster.store.v1.UpdateNode
+	27,  // 12: roster.store.v1.Command.cordon_node:type_name -> roster.store.v1.CordonNode
+	50,  // 13: roster.store.v1.Command.remove_node:type_name -> roster.store.v1.RemoveNode
+	51,  // 14: roster.store.v1.Command.move_assignments:type_name -> roster.store.v1.MoveAssignments
+	28,  // 15: roster.store.v1.Command.drain_node:type_name -> roster.store.v1.DrainNode
+	29,  // 16: roster.store.v1.Command.activate_node:type_name -> roster.store.v1.ActivateNode
+	30,  // 17: roster.store.v1.Command.adopt_node:type_name -> roster.store.v1.AdoptNode
+	33,  // 18: roster.store.v1.Command.replace_node:type_name -> roster.store.v1.ReplaceNode
+	34,  // 19: roster.store.v1.Command.create_freeze:type_name -> roster.store.v1.CreateFreeze
+	35,  // 20: roster.store.v1.Command.delete_freezes:type_name -> roster.store.v1.DeleteFreezes
+	36,  // 21: roster.store.v1.Command.exit_safe_mode:type_name -> roster.store.v1.ExitSafeMode
+	37,  // 22: roster.store.v1.Command.decide_plan:type_name -> roster.store.v1.DecidePlan
+	38,  // 23: roster.store.v1.Command.settle_rollout:type_name -> roster.store.v1.SettleRollout
+	39,  // 24: roster.store.v1.Command.note_agent:type_name -> roster.store.v1.NoteAgent
+	40,  // 25: roster.store.v1.Command.raise_epoch:type_name -> roster.store.v1.RaiseEpoch
+	42,  // 26: roster.store.v1.Command.pause_rollout:type_name -> roster.store.v1.PauseRollout
+	43,  // 27: roster.store.v1.Command.abort_rollout:type_name -> roster.store.v1.AbortRollout
+	44,  // 28: roster.store.v1.Command.settle_canary:type_name -> roster.store.v1.SettleCanary
+	18,  // 29: roster.store.v1.Command.compare_states:type_name -> roster.store.v1.CompareStates
+	31,  // 30: roster.store.v1.Command.retry_node:type_name -> roster.store.v1.RetryNode
+	15,  // 31: roster.store.v1.Command.resize_pools:type_name -> roster.store.v1.ResizePools
+	70,  // 32: roster.store.v1.Command.start_maintenance:type_name -> roster.store.v1.StartMaintenance
+	71,  // 33: roster.store.v1.Command.ask_maintenance:type_name -> roster.store.v1.AskMaintenance
+	72,  // 34: roster.store.v1.Command.advance_maintenance:type_name -> roster.store.v1.AdvanceMaintenance
+	74,  // 35: roster.store.v1.Command.report_maintenance:type_name -> roster.store.v1.ReportMaintenance
+	75,  // 36: roster.store.v1.Command.resume_maintenance:type_name -> roster.store.v1.ResumeMaintenance
+	76,  // 37: roster.store.v1.Command.abort_maintenance:type_name -> roster.store.v1.AbortMaintenance
+	62,  // 38: roster.store.v1.Command.put_authorities:type_name -> roster.store.v1.PutAuthorities
+	64,  // 39: roster.store.v1.Command.create_token:type_name -> roster.store.v1.CreateToken
+	65,  // 40: roster.store.v1.Command.delete_token:type_name -> roster.store.v1.DeleteToken
+	66,  // 41: roster.store.v1.Command.use_token:type_name -> roster.store.v1.UseToken
+	67,  // 42: roster.store.v1.Command.note_token_refused:type_name -> roster.store.v1.NoteTokenRefused
+	68,  // 43: roster.store.v1.Command.note_certificate:type_name -> roster.store.v1.NoteCertificate
+	45,  // 44: roster.store.v1.Command.revoke_certificates:type_name -> roster.store.v1.RevokeCertificates
+	69,  // 45: roster.store.v1.Command.note_authority_exported:type_name -> roster.store.v1.NoteAuthorityExported
+	46,  // 46: roster.store.v1.Command.note_access:type_name -> roster.store.v1.NoteAccess
+	47,  // 47: roster.store.v1.Command.accept_items:type_name -> roster.store.v1.AcceptItems
+	48,  // 48: roster.store.v1.Command.withdraw_items:type_name -> roster.store.v1.WithdrawItems
+	49,  // 49: roster.store.v1.Command.note_backup:type_name -> roster.store.v1.NoteBackup
+	32,  // 50: roster.store.v1.Command.move_queue:type_name -> roster.store.v1.MoveQueue
+	7,   // 51: roster.store.v1.Command.report_renderer:type_name -> roster.store.v1.ReportRenderer
+	10,  // 52: roster.store.v1.Command.forget_renderer:type_name -> roster.store.v1.ForgetRenderer
 	5,   // 53: roster.store.v1.Command.confirm_zone:type_name -> roster.store.v1.ConfirmZone
-	76,  // 54: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
-	77,  // 55: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
-	10,  // 56: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
-	13,  // 57: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
-	11,  // 58: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
-	12,  // 59: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
-	7,   // 60: roster.store.v1.Command.note_balancer:type_name -> roster.store.v1.NoteBalancer
-	8,   // 61: roster.store.v1.Command.set_unproven:type_name -> roster.store.v1.SetUnproven
-	81,  // 62: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
-	82,  // 63: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
-	83,  // 64: roster.store.v1.ReportRenderer.ports:type_name -> roster.v1.BalancerPort
-	81,  // 65: roster.store.v1.ReportRenderer.disabled:type_name -> roster.v1.UnusableServers
-	80,  // 66: roster.store.v1.NoteBalancer.report_time:type_name -> google.protobuf.Timestamp
-	84,  // 67: roster.store.v1.NoteBalancer.tested:type_name -> roster.v1.PortState
-	85,  // 68: roster.store.v1.SetUnproven.unproven:type_name -> roster.v1.Unproven
-	86,  // 69: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
-	87,  // 70: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
-	87,  // 71: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
-	88,  // 72: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
-	89,  // 73: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
-	90,  // 74: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
-	91,  // 75: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
-	92,  // 76: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
-	93,  // 77: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
-	94,  // 78: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
-	95,  // 79: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
-	96,  // 80: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
-	97,  // 81: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
-	98,  // 82: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
-	24,  // 83: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
-	23,  // 84: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
-	99,  // 85: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
-	90,  // 86: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
-	100, // 87: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
-	90,  // 88: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
-	78,  // 89: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
-	80,  // 90: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
-	87,  // 91: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
-	101, // 92: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
-	87,  // 93: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
-	80,  // 94: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
-	87,  // 95: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
-	102, // 96: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
-	90,  // 97: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
-	90,  // 98: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
-	103, // 99: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
-	104, // 100: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
-	105, // 101: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
-	80,  // 102: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
-	90,  // 103: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
-	106, // 104: roster.store.v1.AcceptItems.acceptances:type_name -> roster.v1.Acceptance
-	107, // 105: roster.store.v1.NoteBackup.kind:type_name -> roster.v1.BackupKind
-	51,  // 106: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
-	52,  // 107: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
-	56,  // 108: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
-	52,  // 109: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
-	108, // 110: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
-	100, // 111: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
-	90,  // 112: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
-	53,  // 113: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
-	55,  // 114: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
-	90,  // 115: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
-	79,  // 116: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
-	54,  // 117: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
-	80,  // 118: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
-	60,  // 119: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
-	87,  // 120: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
-	80,  // 121: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
-	59,  // 122: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
-	109, // 123: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
-	62,  // 124: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
-	87,  // 125: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
-	110, // 126: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
-	90,  // 127: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
-	111, // 128: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
-	112, // 129: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
-	113, // 130: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
-	114, // 131: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
-	114, // 132: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
-	80,  // 133: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
-	80,  // 134: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
-	90,  // 135: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
-	90,  // 136: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
-	72,  // 137: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
-	31,  // 138: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
-	115, // 139: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
-	116, // 140: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
-	117, // 141: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	77,  // 54: roster.store.v1.Command.put_user_table:type_name -> roster.store.v1.PutUserTable
+	78,  // 55: roster.store.v1.Command.confirm_fenced:type_name -> roster.store.v1.ConfirmFenced
+	11,  // 56: roster.store.v1.Command.report_verifier:type_name -> roster.store.v1.ReportVerifier
+	14,  // 57: roster.store.v1.Command.forget_verifier:type_name -> roster.store.v1.ForgetVerifier
+	6,   // 58: roster.store.v1.Command.put_host_addresses:type_name -> roster.store.v1.PutHostAddresses
+	12,  // 59: roster.store.v1.Command.note_incident:type_name -> roster.store.v1.NoteIncident
+	13,  // 60: roster.store.v1.Command.note_sessions:type_name -> roster.store.v1.NoteSessions
+	8,   // 61: roster.store.v1.Command.note_balancer:type_name -> roster.store.v1.NoteBalancer
+	9,   // 62: roster.store.v1.Command.set_unproven:type_name -> roster.store.v1.SetUnproven
+	82,  // 63: roster.store.v1.ReportRenderer.unusable:type_name -> roster.v1.UnusableServers
+	83,  // 64: roster.store.v1.ReportRenderer.risks:type_name -> roster.v1.BalancerRisk
+	84,  // 65: roster.store.v1.ReportRenderer.ports:type_name -> roster.v1.BalancerPort
+	82,  // 66: roster.store.v1.ReportRenderer.disabled:type_name -> roster.v1.UnusableServers
+	81,  // 67: roster.store.v1.NoteBalancer.report_time:type_name -> google.protobuf.Timestamp
+	85,  // 68: roster.store.v1.NoteBalancer.tested:type_name -> roster.v1.PortState
+	86,  // 69: roster.store.v1.SetUnproven.unproven:type_name -> roster.v1.Unproven
+	87,  // 70: roster.store.v1.ReportVerifier.round:type_name -> roster.v1.VerifyRound
+	88,  // 71: roster.store.v1.ReportVerifier.age:type_name -> google.protobuf.Duration
+	88,  // 72: roster.store.v1.ReportVerifier.interval:type_name -> google.protobuf.Duration
+	89,  // 73: roster.store.v1.ReportVerifier.mailboxes:type_name -> roster.v1.VerifyMailbox
+	90,  // 74: roster.store.v1.NoteIncident.incident:type_name -> roster.v1.Incident
+	91,  // 75: roster.store.v1.NoteSessions.reason:type_name -> roster.v1.Reason
+	92,  // 76: roster.store.v1.ResizePools.sizes:type_name -> roster.v1.PoolSize
+	93,  // 77: roster.store.v1.InitCluster.cluster:type_name -> roster.v1.Cluster
+	94,  // 78: roster.store.v1.PutMember.member:type_name -> roster.v1.Member
+	95,  // 79: roster.store.v1.ApplyTopology.topology:type_name -> roster.v1.Topology
+	96,  // 80: roster.store.v1.RegisterNode.claims:type_name -> roster.v1.NodeClaims
+	97,  // 81: roster.store.v1.ReportNode.reports:type_name -> roster.v1.ServiceReport
+	98,  // 82: roster.store.v1.ReportNode.ahead:type_name -> roster.v1.SetVersion
+	99,  // 83: roster.store.v1.ReportNode.daemons:type_name -> roster.v1.DaemonReport
+	25,  // 84: roster.store.v1.SetNodeStates.changes:type_name -> roster.store.v1.NodeStateChange
+	24,  // 85: roster.store.v1.SetNodeStates.safe_mode:type_name -> roster.store.v1.SafeModeChange
+	100, // 86: roster.store.v1.SafeModeChange.safe_mode:type_name -> roster.v1.SafeMode
+	91,  // 87: roster.store.v1.SafeModeChange.reason:type_name -> roster.v1.Reason
+	101, // 88: roster.store.v1.NodeStateChange.state:type_name -> roster.v1.NodeState
+	91,  // 89: roster.store.v1.NodeStateChange.reason:type_name -> roster.v1.Reason
+	79,  // 90: roster.store.v1.UpdateNode.set_labels:type_name -> roster.store.v1.UpdateNode.SetLabelsEntry
+	81,  // 91: roster.store.v1.DrainNode.deadline_time:type_name -> google.protobuf.Timestamp
+	88,  // 92: roster.store.v1.DrainNode.timeout:type_name -> google.protobuf.Duration
+	102, // 93: roster.store.v1.CreateFreeze.freeze:type_name -> roster.v1.Freeze
+	88,  // 94: roster.store.v1.CreateFreeze.duration:type_name -> google.protobuf.Duration
+	81,  // 95: roster.store.v1.ExitSafeMode.expire_time:type_name -> google.protobuf.Timestamp
+	88,  // 96: roster.store.v1.ExitSafeMode.duration:type_name -> google.protobuf.Duration
+	103, // 97: roster.store.v1.DecidePlan.approval:type_name -> roster.v1.Approval
+	91,  // 98: roster.store.v1.NoteAgent.reason:type_name -> roster.v1.Reason
+	91,  // 99: roster.store.v1.RaiseEpoch.reason:type_name -> roster.v1.Reason
+	104, // 100: roster.store.v1.RolloutOrder.pause:type_name -> roster.v1.Pause
+	105, // 101: roster.store.v1.RolloutOrder.start_slots:type_name -> roster.v1.Slot
+	106, // 102: roster.store.v1.RolloutOrder.canary:type_name -> roster.v1.Canary
+	81,  // 103: roster.store.v1.SettleCanary.healthy_time:type_name -> google.protobuf.Timestamp
+	91,  // 104: roster.store.v1.SettleCanary.failure:type_name -> roster.v1.Reason
+	107, // 105: roster.store.v1.AcceptItems.acceptances:type_name -> roster.v1.Acceptance
+	108, // 106: roster.store.v1.NoteBackup.kind:type_name -> roster.v1.BackupKind
+	52,  // 107: roster.store.v1.MoveAssignments.nodes:type_name -> roster.store.v1.NodeMoves
+	53,  // 108: roster.store.v1.MoveAssignments.counted:type_name -> roster.store.v1.NodeBasis
+	57,  // 109: roster.store.v1.MoveAssignments.parts:type_name -> roster.store.v1.FloorInForce
+	53,  // 110: roster.store.v1.NodeMoves.basis:type_name -> roster.store.v1.NodeBasis
+	109, // 111: roster.store.v1.NodeMoves.moves:type_name -> roster.v1.Move
+	101, // 112: roster.store.v1.NodeBasis.state:type_name -> roster.v1.NodeState
+	91,  // 113: roster.store.v1.Refusal.reason:type_name -> roster.v1.Reason
+	54,  // 114: roster.store.v1.Result.refusal:type_name -> roster.store.v1.Refusal
+	56,  // 115: roster.store.v1.Result.parts:type_name -> roster.store.v1.PartRefusal
+	91,  // 116: roster.store.v1.PartRefusal.message:type_name -> roster.v1.Reason
+	80,  // 117: roster.store.v1.FloorInForce.where:type_name -> roster.store.v1.FloorInForce.WhereEntry
+	55,  // 118: roster.store.v1.RequestRecord.result:type_name -> roster.store.v1.Result
+	81,  // 119: roster.store.v1.RemovedNode.remove_time:type_name -> google.protobuf.Timestamp
+	61,  // 120: roster.store.v1.Authorities.authorities:type_name -> roster.store.v1.Authority
+	88,  // 121: roster.store.v1.Authorities.validity:type_name -> google.protobuf.Duration
+	81,  // 122: roster.store.v1.Authorities.issuer_time:type_name -> google.protobuf.Timestamp
+	60,  // 123: roster.store.v1.PutAuthorities.authorities:type_name -> roster.store.v1.Authorities
+	110, // 124: roster.store.v1.Token.token:type_name -> roster.v1.JoinToken
+	63,  // 125: roster.store.v1.CreateToken.token:type_name -> roster.store.v1.Token
+	88,  // 126: roster.store.v1.CreateToken.lifetime:type_name -> google.protobuf.Duration
+	111, // 127: roster.store.v1.UseToken.kind:type_name -> roster.v1.TokenKind
+	91,  // 128: roster.store.v1.NoteTokenRefused.reason:type_name -> roster.v1.Reason
+	112, // 129: roster.store.v1.NoteCertificate.certificate:type_name -> roster.v1.ExpiringCertificate
+	113, // 130: roster.store.v1.StartMaintenance.settings:type_name -> roster.v1.MaintenanceSettings
+	114, // 131: roster.store.v1.StartMaintenance.accepted_grades:type_name -> roster.v1.ServiceGrade
+	115, // 132: roster.store.v1.AdvanceMaintenance.phase:type_name -> roster.v1.MaintenancePhase
+	115, // 133: roster.store.v1.AdvanceMaintenance.next_phase:type_name -> roster.v1.MaintenancePhase
+	81,  // 134: roster.store.v1.AdvanceMaintenance.deadline_time:type_name -> google.protobuf.Timestamp
+	81,  // 135: roster.store.v1.AdvanceMaintenance.ready_time:type_name -> google.protobuf.Timestamp
+	91,  // 136: roster.store.v1.AdvanceMaintenance.waiting:type_name -> roster.v1.Reason
+	91,  // 137: roster.store.v1.AdvanceMaintenance.failure:type_name -> roster.v1.Reason
+	73,  // 138: roster.store.v1.AdvanceMaintenance.facts:type_name -> roster.store.v1.MemberFacts
+	32,  // 139: roster.store.v1.AdvanceMaintenance.move_queue:type_name -> roster.store.v1.MoveQueue
+	116, // 140: roster.store.v1.ReportMaintenance.outcome:type_name -> roster.v1.MaintenanceOutcome
+	117, // 141: roster.store.v1.PutUserTable.table:type_name -> roster.v1.UserTable
+	118, // 142: roster.store.v1.FloorInForce.WhereEntry.value:type_name -> roster.v1.LabelValues
+	143, // [143:143] is the sub-list for method output_type
+	143, // [143:143] is the sub-list for method input_type
+	143, // [143:143] is the sub-list for extension type_name
+	143, // [143:143] is the sub-list for extension extendee
+	0,   // [0:143] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_command_proto_init() }
@@ -6997,27 +7063,28 @@ func file_roster_store_v1_command_proto_init() {
 		(*Command_ConfirmFenced)(nil),
 		(*Command_ReportVerifier)(nil),
 		(*Command_ForgetVerifier)(nil),
+		(*Command_PutHostAddresses)(nil),
 		(*Command_NoteIncident)(nil),
 		(*Command_NoteSessions)(nil),
 		(*Command_NoteBalancer)(nil),
 		(*Command_SetUnproven)(nil),
 	}
-	file_roster_store_v1_command_proto_msgTypes[19].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[25].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[20].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[26].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[27].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[28].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[29].OneofWrappers = []any{}
 	file_roster_store_v1_command_proto_msgTypes[30].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[32].OneofWrappers = []any{}
-	file_roster_store_v1_command_proto_msgTypes[49].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[31].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[33].OneofWrappers = []any{}
+	file_roster_store_v1_command_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_command_proto_rawDesc), len(file_roster_store_v1_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -267,6 +267,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Verifier
 	//	*SnapshotRecord_Acceptance
 	//	*SnapshotRecord_Backup
+	//	*SnapshotRecord_TrustedHost
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -543,6 +544,15 @@ func (x *SnapshotRecord) GetBackup() *Backup {
 	return nil
 }
 
+func (x *SnapshotRecord) GetTrustedHost() *TrustedHost {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_TrustedHost); ok {
+			return x.TrustedHost
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Record interface {
 	isSnapshotRecord_Record()
 }
@@ -652,6 +662,10 @@ type SnapshotRecord_Backup struct {
 	Backup *Backup `protobuf:"bytes,64,opt,name=backup,proto3,oneof"`
 }
 
+type SnapshotRecord_TrustedHost struct {
+	TrustedHost *TrustedHost `protobuf:"bytes,70,opt,name=trusted_host,json=trustedHost,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Header) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Cluster) isSnapshotRecord_Record() {}
@@ -704,6 +718,71 @@ func (*SnapshotRecord_Acceptance) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Backup) isSnapshotRecord_Record() {}
 
+func (*SnapshotRecord_TrustedHost) isSnapshotRecord_Record() {}
+
+// TrustedHost is a host that has joined with the token of a balancer or a verifier.
+type TrustedHost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in UseToken.
+	Name string       `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Kind v1.TokenKind `protobuf:"varint,2,opt,name=kind,proto3,enum=roster.v1.TokenKind" json:"kind,omitempty"`
+	// The IP addresses from which it reaches the nodes, sorted.
+	Addresses     []string `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrustedHost) Reset() {
+	*x = TrustedHost{}
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrustedHost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrustedHost) ProtoMessage() {}
+
+func (x *TrustedHost) ProtoReflect() protoreflect.Message {
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrustedHost.ProtoReflect.Descriptor instead.
+func (*TrustedHost) Descriptor() ([]byte, []int) {
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TrustedHost) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TrustedHost) GetKind() v1.TokenKind {
+	if x != nil {
+		return x.Kind
+	}
+	return v1.TokenKind(0)
+}
+
+func (x *TrustedHost) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 // Backup is the newest file of one kind that a host without a member has stored.
 type Backup struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -720,7 +799,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +811,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[3]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +824,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Backup) GetKind() v1.BackupKind {
@@ -795,7 +874,7 @@ type SnapshotTrailer struct {
 
 func (x *SnapshotTrailer) Reset() {
 	*x = SnapshotTrailer{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +886,7 @@ func (x *SnapshotTrailer) String() string {
 func (*SnapshotTrailer) ProtoMessage() {}
 
 func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[4]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,7 +899,7 @@ func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTrailer.ProtoReflect.Descriptor instead.
 func (*SnapshotTrailer) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SnapshotTrailer) GetRecords() uint64 {
@@ -863,7 +942,7 @@ type SnapshotSummary struct {
 
 func (x *SnapshotSummary) Reset() {
 	*x = SnapshotSummary{}
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -875,7 +954,7 @@ func (x *SnapshotSummary) String() string {
 func (*SnapshotSummary) ProtoMessage() {}
 
 func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_roster_store_v1_snapshot_proto_msgTypes[5]
+	mi := &file_roster_store_v1_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +967,7 @@ func (x *SnapshotSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotSummary.ProtoReflect.Descriptor instead.
 func (*SnapshotSummary) Descriptor() ([]byte, []int) {
-	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{5}
+	return file_roster_store_v1_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SnapshotSummary) GetSizeBytes() uint64 {
@@ -1010,7 +1089,7 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
 	"\x04pool\x18\x03 \x01(\tR\x04pool\x12\x14\n" +
 	"\x05store\x18\x04 \x01(\tR\x05store\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xd2\v\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\x95\f\n" +
 	"\x0eSnapshotRecord\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.roster.store.v1.SnapshotHeaderH\x00R\x06header\x12.\n" +
 	"\acluster\x18\x02 \x01(\v2\x12.roster.v1.ClusterH\x00R\acluster\x12+\n" +
@@ -1043,8 +1122,13 @@ const file_roster_store_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"acceptance\x18? \x01(\v2\x15.roster.v1.AcceptanceH\x00R\n" +
 	"acceptance\x121\n" +
-	"\x06backup\x18@ \x01(\v2\x17.roster.store.v1.BackupH\x00R\x06backupB\b\n" +
-	"\x06record\"\xa9\x01\n" +
+	"\x06backup\x18@ \x01(\v2\x17.roster.store.v1.BackupH\x00R\x06backup\x12A\n" +
+	"\ftrusted_host\x18F \x01(\v2\x1c.roster.store.v1.TrustedHostH\x00R\vtrustedHostB\b\n" +
+	"\x06record\"i\n" +
+	"\vTrustedHost\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12(\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x14.roster.v1.TokenKindR\x04kind\x12\x1c\n" +
+	"\taddresses\x18\x03 \x03(\tR\taddresses\"\xa9\x01\n" +
 	"\x06Backup\x12)\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x15.roster.v1.BackupKindR\x04kind\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12.\n" +
@@ -1084,82 +1168,86 @@ func file_roster_store_v1_snapshot_proto_rawDescGZIP() []byte {
 	return file_roster_store_v1_snapshot_proto_rawDescData
 }
 
-var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_roster_store_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_roster_store_v1_snapshot_proto_goTypes = []any{
 	(*SnapshotHeader)(nil),         // 0: roster.store.v1.SnapshotHeader
 	(*FormerPlace)(nil),            // 1: roster.store.v1.FormerPlace
 	(*SnapshotRecord)(nil),         // 2: roster.store.v1.SnapshotRecord
-	(*Backup)(nil),                 // 3: roster.store.v1.Backup
-	(*SnapshotTrailer)(nil),        // 4: roster.store.v1.SnapshotTrailer
-	(*SnapshotSummary)(nil),        // 5: roster.store.v1.SnapshotSummary
-	nil,                            // 6: roster.store.v1.SnapshotHeader.EvictedEntry
-	(*v1.Cluster)(nil),             // 7: roster.v1.Cluster
-	(*v1.Member)(nil),              // 8: roster.v1.Member
-	(*v1.TopologyRevision)(nil),    // 9: roster.v1.TopologyRevision
-	(*v1.Node)(nil),                // 10: roster.v1.Node
-	(*RemovedNode)(nil),            // 11: roster.store.v1.RemovedNode
-	(*FloorInForce)(nil),           // 12: roster.store.v1.FloorInForce
-	(*RequestRecord)(nil),          // 13: roster.store.v1.RequestRecord
-	(*v1.Event)(nil),               // 14: roster.v1.Event
-	(*v1.Freeze)(nil),              // 15: roster.v1.Freeze
-	(*v1.SafeMode)(nil),            // 16: roster.v1.SafeMode
-	(*v1.SafeModeOverride)(nil),    // 17: roster.v1.SafeModeOverride
-	(*v1.Approval)(nil),            // 18: roster.v1.Approval
-	(*RolloutOrder)(nil),           // 19: roster.store.v1.RolloutOrder
-	(*v1.PoolSize)(nil),            // 20: roster.v1.PoolSize
-	(*v1.Maintenance)(nil),         // 21: roster.v1.Maintenance
-	(*v1.UserTable)(nil),           // 22: roster.v1.UserTable
-	(*Authorities)(nil),            // 23: roster.store.v1.Authorities
-	(*Token)(nil),                  // 24: roster.store.v1.Token
-	(*v1.ExpiringCertificate)(nil), // 25: roster.v1.ExpiringCertificate
-	(*v1.Revocation)(nil),          // 26: roster.v1.Revocation
-	(*v1.Renderer)(nil),            // 27: roster.v1.Renderer
-	(*v1.Verifier)(nil),            // 28: roster.v1.Verifier
-	(*v1.Acceptance)(nil),          // 29: roster.v1.Acceptance
-	(v1.BackupKind)(0),             // 30: roster.v1.BackupKind
-	(*timestamppb.Timestamp)(nil),  // 31: google.protobuf.Timestamp
-	(*v1.StatusTopology)(nil),      // 32: roster.v1.StatusTopology
+	(*TrustedHost)(nil),            // 3: roster.store.v1.TrustedHost
+	(*Backup)(nil),                 // 4: roster.store.v1.Backup
+	(*SnapshotTrailer)(nil),        // 5: roster.store.v1.SnapshotTrailer
+	(*SnapshotSummary)(nil),        // 6: roster.store.v1.SnapshotSummary
+	nil,                            // 7: roster.store.v1.SnapshotHeader.EvictedEntry
+	(*v1.Cluster)(nil),             // 8: roster.v1.Cluster
+	(*v1.Member)(nil),              // 9: roster.v1.Member
+	(*v1.TopologyRevision)(nil),    // 10: roster.v1.TopologyRevision
+	(*v1.Node)(nil),                // 11: roster.v1.Node
+	(*RemovedNode)(nil),            // 12: roster.store.v1.RemovedNode
+	(*FloorInForce)(nil),           // 13: roster.store.v1.FloorInForce
+	(*RequestRecord)(nil),          // 14: roster.store.v1.RequestRecord
+	(*v1.Event)(nil),               // 15: roster.v1.Event
+	(*v1.Freeze)(nil),              // 16: roster.v1.Freeze
+	(*v1.SafeMode)(nil),            // 17: roster.v1.SafeMode
+	(*v1.SafeModeOverride)(nil),    // 18: roster.v1.SafeModeOverride
+	(*v1.Approval)(nil),            // 19: roster.v1.Approval
+	(*RolloutOrder)(nil),           // 20: roster.store.v1.RolloutOrder
+	(*v1.PoolSize)(nil),            // 21: roster.v1.PoolSize
+	(*v1.Maintenance)(nil),         // 22: roster.v1.Maintenance
+	(*v1.UserTable)(nil),           // 23: roster.v1.UserTable
+	(*Authorities)(nil),            // 24: roster.store.v1.Authorities
+	(*Token)(nil),                  // 25: roster.store.v1.Token
+	(*v1.ExpiringCertificate)(nil), // 26: roster.v1.ExpiringCertificate
+	(*v1.Revocation)(nil),          // 27: roster.v1.Revocation
+	(*v1.Renderer)(nil),            // 28: roster.v1.Renderer
+	(*v1.Verifier)(nil),            // 29: roster.v1.Verifier
+	(*v1.Acceptance)(nil),          // 30: roster.v1.Acceptance
+	(v1.TokenKind)(0),              // 31: roster.v1.TokenKind
+	(v1.BackupKind)(0),             // 32: roster.v1.BackupKind
+	(*timestamppb.Timestamp)(nil),  // 33: google.protobuf.Timestamp
+	(*v1.StatusTopology)(nil),      // 34: roster.v1.StatusTopology
 }
 var file_roster_store_v1_snapshot_proto_depIdxs = []int32{
-	6,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
+	7,  // 0: roster.store.v1.SnapshotHeader.evicted:type_name -> roster.store.v1.SnapshotHeader.EvictedEntry
 	1,  // 1: roster.store.v1.SnapshotHeader.former_places:type_name -> roster.store.v1.FormerPlace
 	0,  // 2: roster.store.v1.SnapshotRecord.header:type_name -> roster.store.v1.SnapshotHeader
-	7,  // 3: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
-	8,  // 4: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
-	9,  // 5: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
-	10, // 6: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
-	11, // 7: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
-	12, // 8: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
-	13, // 9: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
-	14, // 10: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
-	4,  // 11: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
-	15, // 12: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
-	16, // 13: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
-	17, // 14: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
-	18, // 15: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
-	19, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
-	20, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
-	21, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
-	22, // 19: roster.store.v1.SnapshotRecord.user_table:type_name -> roster.v1.UserTable
-	23, // 20: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
-	24, // 21: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
-	25, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
-	26, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
-	27, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
-	28, // 25: roster.store.v1.SnapshotRecord.verifier:type_name -> roster.v1.Verifier
-	29, // 26: roster.store.v1.SnapshotRecord.acceptance:type_name -> roster.v1.Acceptance
-	3,  // 27: roster.store.v1.SnapshotRecord.backup:type_name -> roster.store.v1.Backup
-	30, // 28: roster.store.v1.Backup.kind:type_name -> roster.v1.BackupKind
-	31, // 29: roster.store.v1.Backup.time:type_name -> google.protobuf.Timestamp
-	7,  // 30: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
-	31, // 31: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
-	8,  // 32: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
-	32, // 33: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	8,  // 3: roster.store.v1.SnapshotRecord.cluster:type_name -> roster.v1.Cluster
+	9,  // 4: roster.store.v1.SnapshotRecord.member:type_name -> roster.v1.Member
+	10, // 5: roster.store.v1.SnapshotRecord.topology:type_name -> roster.v1.TopologyRevision
+	11, // 6: roster.store.v1.SnapshotRecord.node:type_name -> roster.v1.Node
+	12, // 7: roster.store.v1.SnapshotRecord.removed_node:type_name -> roster.store.v1.RemovedNode
+	13, // 8: roster.store.v1.SnapshotRecord.floor:type_name -> roster.store.v1.FloorInForce
+	14, // 9: roster.store.v1.SnapshotRecord.request:type_name -> roster.store.v1.RequestRecord
+	15, // 10: roster.store.v1.SnapshotRecord.event:type_name -> roster.v1.Event
+	5,  // 11: roster.store.v1.SnapshotRecord.trailer:type_name -> roster.store.v1.SnapshotTrailer
+	16, // 12: roster.store.v1.SnapshotRecord.freeze:type_name -> roster.v1.Freeze
+	17, // 13: roster.store.v1.SnapshotRecord.safe_mode:type_name -> roster.v1.SafeMode
+	18, // 14: roster.store.v1.SnapshotRecord.safe_mode_override:type_name -> roster.v1.SafeModeOverride
+	19, // 15: roster.store.v1.SnapshotRecord.approval:type_name -> roster.v1.Approval
+	20, // 16: roster.store.v1.SnapshotRecord.rollout_order:type_name -> roster.store.v1.RolloutOrder
+	21, // 17: roster.store.v1.SnapshotRecord.pool_size:type_name -> roster.v1.PoolSize
+	22, // 18: roster.store.v1.SnapshotRecord.maintenance:type_name -> roster.v1.Maintenance
+	23, // 19: roster.store.v1.SnapshotRecord.user_table:type_name -> roster.v1.UserTable
+	24, // 20: roster.store.v1.SnapshotRecord.authorities:type_name -> roster.store.v1.Authorities
+	25, // 21: roster.store.v1.SnapshotRecord.token:type_name -> roster.store.v1.Token
+	26, // 22: roster.store.v1.SnapshotRecord.expiring_certificate:type_name -> roster.v1.ExpiringCertificate
+	27, // 23: roster.store.v1.SnapshotRecord.revocation:type_name -> roster.v1.Revocation
+	28, // 24: roster.store.v1.SnapshotRecord.renderer:type_name -> roster.v1.Renderer
+	29, // 25: roster.store.v1.SnapshotRecord.verifier:type_name -> roster.v1.Verifier
+	30, // 26: roster.store.v1.SnapshotRecord.acceptance:type_name -> roster.v1.Acceptance
+	4,  // 27: roster.store.v1.SnapshotRecord.backup:type_name -> roster.store.v1.Backup
+	3,  // 28: roster.store.v1.SnapshotRecord.trusted_host:type_name -> roster.store.v1.TrustedHost
+	31, // 29: roster.store.v1.TrustedHost.kind:type_name -> roster.v1.TokenKind
+	32, // 30: roster.store.v1.Backup.kind:type_name -> roster.v1.BackupKind
+	33, // 31: roster.store.v1.Backup.time:type_name -> google.protobuf.Timestamp
+	8,  // 32: roster.store.v1.SnapshotSummary.cluster:type_name -> roster.v1.Cluster
+	33, // 33: roster.store.v1.SnapshotSummary.time:type_name -> google.protobuf.Timestamp
+	9,  // 34: roster.store.v1.SnapshotSummary.members:type_name -> roster.v1.Member
+	34, // 35: roster.store.v1.SnapshotSummary.topology:type_name -> roster.v1.StatusTopology
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_roster_store_v1_snapshot_proto_init() }
@@ -1195,6 +1283,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 		(*SnapshotRecord_Verifier)(nil),
 		(*SnapshotRecord_Acceptance)(nil),
 		(*SnapshotRecord_Backup)(nil),
+		(*SnapshotRecord_TrustedHost)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1202,7 +1291,7 @@ func file_roster_store_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_roster_store_v1_snapshot_proto_rawDesc), len(file_roster_store_v1_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
