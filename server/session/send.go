@@ -158,7 +158,7 @@ func (c *agentSession) write(m *v1.SessionResponse) error {
 func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.SessionResponse {
 	rule := c.hub.cfg.Backends.Recent(all.state)
 	c.acked = &v1.HeartbeatAck{
-		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust,
+		Sequence: sequence, HasLeader: c.hub.cfg.HasLeader(), Trust: all.trust, Callers: all.callers(),
 		Refused: c.hub.refusedServices(all.state, n), AwaitsTest: c.hub.untestedServices(all.state, n),
 		Weights: map[string]uint32{}, NormalWeights: map[string]uint32{}, Covering: map[string]uint32{},
 		GuardsStores: storesDaemons(all.state), StoreAnswers: storeAnswers(all, n), UserTable: userTable(all.state, n),
@@ -174,7 +174,6 @@ func (c *agentSession) ack(all *common, n *v1.Node, sequence uint64) *v1.Session
 	c.acked.AllowsRepairs = c.acked.GetRepairRefusal() == ""
 	c.acked.Drained, c.acked.WorkTime = isDrained(n), health.WorkTime(n)
 	c.acked.FailingDomains = all.domains().For(n)
-	c.acked.Callers = all.callers()
 	c.acked.SessionOrders = c.hub.sessionOrders(all, n)
 	addIdentity(c.acked, all, n)
 	if c.watchChanged(all) {
