@@ -24,6 +24,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/agent/callers"
@@ -36,6 +37,7 @@ import (
 	"roster/agent/host/tick"
 	"roster/agent/link"
 	"roster/agent/measure"
+	"roster/agent/proxyheader"
 	"roster/agent/secrets"
 	"roster/agent/watch"
 	"roster/agent/watch/users"
@@ -75,6 +77,8 @@ type Agent struct {
 	link            *link.Link
 	held            *link.HeldSet
 	callers         *callers.Known
+	header          *proxyheader.Keeper
+	tellsBalancers  atomic.Bool
 	monitor         *monitor.Monitor
 	witness         *witness.Witness
 	secrets         *secrets.Keeper
@@ -121,6 +125,7 @@ func New(cfg Config) (*Agent, error) {
 		a.log.Warn("the balancers and verifiers are not known until a member answers", "error", err)
 	}
 	a.held = a.link.Held()
+	a.header = proxyheader.NewKeeper(proxyheader.Agent{Config: cfg, Callers: a.callers.Now, GoalOf: a.held.GoalOf, LacksRights: a.observer, Log: a.log})
 	a.daemons = worker.NewStates(cfg.Daemons, a.held, a.monitor)
 	return a, nil
 }
@@ -183,6 +188,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		w.Start(ctx, &wait)
 	}
 	wait.Go(func() { a.witness.Run(ctx) })
+	wait.Go(func() { a.header.Run(ctx) })
 	wait.Go(func() { a.watchFreeze(ctx) })
 	wait.Go(func() { a.boundLogs(ctx) })
 	// At a shutdown, the reports go on until the watchers have left.

@@ -27,6 +27,17 @@ var (
 // folder. A file that other users may change is refused with ErrWritable.
 func LoadConfig(path string) (Config, error) { return config.Load(path) }
 
+// LoadOwnConfig is like LoadConfig, for the process that runs the agent, and calls this again at each SIGHUP. Such an
+// agent may add ports to its file.
+func LoadOwnConfig(path string) (Config, error) {
+	file, unread := config.ReadFile(path) // first, so that an edit in between counts as not loaded
+	c, err := config.Load(path)
+	if unread == nil {
+		c.File = &file
+	}
+	return c, err
+}
+
 // WriteFirstConfig writes a minimal config if path does not exist, and reports whether
 // it wrote one. That config sets observe mode, and uses the host name as the node id.
 func WriteFirstConfig(path string) (bool, error) { return config.WriteFirst(path) }

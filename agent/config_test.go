@@ -81,7 +81,7 @@ func TestEveryKeyOfAFileReachesTheAgent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	onlyForPrograms := []string{"Version", "Logger", "OnLinkState", "Drivers", "Probe", "Figures", "Dial", "Host"}
+	onlyForPrograms := []string{"File", "Version", "Logger", "OnLinkState", "Drivers", "Probe", "Figures", "Dial", "Host"}
 	for field, value := range reflect.ValueOf(cfg).Fields() {
 		if value.IsZero() && !slices.Contains(onlyForPrograms, field.Name) {
 			t.Errorf("%s is lost; fix: set it in config.Load", field.Name)

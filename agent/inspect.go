@@ -61,6 +61,6 @@ func (a *Agent) inspect(ctx context.Context, d *filev1.DaemonConfig, spec daemon
 	a.watchSecrets(watched.Server)
 	return inspectedDaemon{
 		Daemon: watched, Driver: driver, Mode: mode, Kinds: watchers,
-		Agent: a.cfg, ServingInterval: a.servingInterval, ProbesReplaced: a.cfg.Probe != nil,
+		Agent: a.cfg, Balancers: a.balancerTexts(), ServingInterval: a.servingInterval, ProbesReplaced: a.cfg.Probe != nil,
 	}.Inspect(ctx)
 }

@@ -33,6 +33,8 @@ type inspectedDaemon struct {
 	Kinds  []watch.Kind
 	// Agent is the config of the whole agent.
 	Agent config.Config
+	// Balancers has the addresses and networks of the balancers.
+	Balancers []string
 	// ServingInterval and ProbesReplaced are as in defaultcheck.Daemon.
 	ServingInterval time.Duration
 	ProbesReplaced  bool
@@ -57,7 +59,7 @@ func (d inspectedDaemon) Inspect(ctx context.Context) (*filev1.DaemonCheck, erro
 	prober := d.Prober
 	prober.OnHandshake = func(h probe.Handshake) { in.Handshakes = append(in.Handshakes, h) }
 	prober.NoHeaderHint = prober.NoHeaderHint || config.RanBefore(d.Agent) // the agent knows whether a port has ever answered
-	refusesBalancers := func() bool { return server.RefusesBalancers(ctx, d.Agent.Balancer.GetAllow()) }
+	refusesBalancers := func() bool { return server.RefusesBalancers(ctx, d.Balancers) }
 	for i, s := range spec.Services {
 		one := &filev1.ServiceCheck{Name: s.GetName(), Sessions: seen.Services[s.GetName()].Sessions}
 		one.Endpoints = inspectEndpoints(ctx, c, prober, s.GetEndpoints(), refusesBalancers)
@@ -88,7 +90,7 @@ func (d inspectedDaemon) Inspect(ctx context.Context) (*filev1.DaemonCheck, erro
 		own.Inspect(ctx, c)
 	}
 	if own, has := mailserver.As[mailserver.Inspector](server); has {
-		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: d.ServingInterval, Balancer: d.Agent.Balancer}, c)
+		own.Inspect(ctx, mailserver.Inspection{ProbeInterval: d.ServingInterval, Balancers: d.Balancers}, c)
 	}
 	return c, nil
 }

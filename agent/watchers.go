@@ -52,8 +52,8 @@ func (a *Agent) watchedDaemon(d *filev1.DaemonConfig, spec daemon.Spec, driver d
 func (a *Agent) watchedHost() watch.Host {
 	return watch.Host{
 		Node: a.cfg.Node, Dir: a.cfg.Dir, BootID: bootID(a.cfg), Claims: a.claims, ProbeInterval: a.cfg.ProbeInterval,
-		Balancers: a.balancers(),
-		Fence:     a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
+		Balancers: a.balancers, Admission: a.header.Admission,
+		Fence: a.cfg.Fence, FenceTest: a.cfg.Peers.FenceTest, FenceTimeout: a.cfg.Peers.FenceTimeout,
 		ProtectPeerPorts: a.cfg.Peers.ProtectPorts,
 		Callers:          func() []mailserver.Caller { return known.Callers(a.cfg.Daemons) },
 		SecretFaults:     func() []error { return config.SecretFaults(a.cfg) },

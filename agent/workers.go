@@ -21,7 +21,8 @@ func (a *Agent) workerHost() *worker.Host {
 	return &worker.Host{
 		Goals: a.held, Claims: a.link, Monitor: a.monitor, States: a.daemons, RefreshFreeze: a.refreshFreeze,
 		Observes: a.observes(), LacksRights: a.observer, RanBefore: config.RanBefore(a.cfg),
-		NeverStop: a.cfg.NeverStop, Balancer: a.cfg.Balancer, ProbeInterval: a.cfg.ProbeInterval, Probe: a.cfg.Probe,
+		Balancers: a.balancerTexts, TellsBalancers: a.tellsBalancers.Load,
+		NeverStop: a.cfg.NeverStop, ProbeInterval: a.cfg.ProbeInterval, Probe: a.cfg.Probe,
 		ServingInterval: a.servingInterval, WantsQuickProbes: a.servingInterval < defaultServingInterval,
 		Simulated: a.cfg.Host != nil, Ticks: a.ticks, Log: a.log,
 	}

@@ -58,9 +58,9 @@ func Network(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-// Serve answers connections from the allowed networks until ctx ends, and closes l. It closes
-// other connections without a byte.
-func Serve(ctx context.Context, l net.Listener, allow []netip.Prefix, ask func(service string) Answer) {
+// Serve answers connections from the networks that are allowed at that time, until ctx ends, and closes l.
+// It closes other connections without a byte.
+func Serve(ctx context.Context, l net.Listener, allowed func() []netip.Prefix, ask func(service string) Answer) {
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
 	var answering sync.WaitGroup
 	defer answering.Wait()
@@ -75,7 +75,7 @@ func Serve(ctx context.Context, l net.Listener, allow []netip.Prefix, ask func(s
 			continue
 		}
 		from, _ := netip.ParseAddrPort(conn.RemoteAddr().String()) // an invalid address is in no network
-		if !slices.ContainsFunc(allow, func(p netip.Prefix) bool { return p.Contains(from.Addr().Unmap().WithZone("")) }) {
+		if !slices.ContainsFunc(allowed(), func(p netip.Prefix) bool { return p.Contains(from.Addr().Unmap().WithZone("")) }) {
 			_ = conn.Close()
 			continue
 		}

@@ -28,7 +28,8 @@ func serve(t *testing.T, allow string, ask func(string) Answer) string {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
-	running.Go(func() { Serve(t.Context(), l, []netip.Prefix{netip.MustParsePrefix(allow)}, ask) })
+	allowed := func() []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix(allow)} }
+	running.Go(func() { Serve(t.Context(), l, allowed, ask) })
 	t.Cleanup(running.Wait)
 	return l.Addr().String()
 }

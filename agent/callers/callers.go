@@ -38,7 +38,9 @@ func (a answer) hasListsOf(b answer) bool {
 
 // Known has the newest answer. Its methods may be called at the same time.
 type Known struct {
-	path string
+	path          string
+	firstBalancer chan struct{}
+	noteBalancer  sync.Once
 
 	mu sync.Mutex
 	// saved is the content of the file.
@@ -49,14 +51,25 @@ type Known struct {
 
 // Load returns what the agent with a data folder has last heard. Beside an error, it returns a Known without callers.
 func Load(dir string) (*Known, error) {
-	k := &Known{path: filepath.Join(dir, file)}
+	k := &Known{path: filepath.Join(dir, file), firstBalancer: make(chan struct{})}
 	var saved answer
 	if err := jsonfile.Read(k.path, &saved); err != nil {
 		return k, err
 	}
-	k.newest, k.saved = saved, saved
+	k.saved = saved
+	k.take(saved)
 	return k, nil
 }
+
+func (k *Known) take(a answer) {
+	k.newest = a
+	if len(a.Balancers) > 0 {
+		k.noteBalancer.Do(func() { close(k.firstBalancer) })
+	}
+}
+
+// FirstBalancer returns a channel that is closed once a balancer has been known.
+func (k *Known) FirstBalancer() <-chan struct{} { return k.firstBalancer }
 
 // Hear takes the lists of an acknowledgement. A member that lags must not bring back a host that was removed,
 // or take away a new one. After an error, the next call tries to save them again.
@@ -68,7 +81,8 @@ func (k *Known) Hear(ack *v1.HeartbeatAck) error {
 	if said == nil || !ack.GetHasLeader() || next.isOlderThan(k.newest) {
 		return nil
 	}
-	k.newest, k.heard = next, time.Now()
+	k.take(next)
+	k.heard = time.Now()
 	if next.hasListsOf(k.saved) {
 		return nil
 	}

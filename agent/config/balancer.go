@@ -3,13 +3,27 @@ package config
 import (
 	"net"
 	"net/netip"
+	"slices"
 
 	"roster/agent/balancer"
+	filev1 "roster/proto/roster/file/v1"
 	"roster/proto/strictyaml"
 )
 
-// UsualBalancerPort is where a discovered config answers balancers.
+// UsualBalancerPort is where an agent answers balancers, unless its config names another port.
 const UsualBalancerPort = ":7410"
+
+// Balancers returns the entries of `balancer.allow`, and then the other addresses of the hosts that have joined
+// as a balancer.
+func Balancers(c *filev1.BalancerConfig, joined []netip.Addr) []string {
+	all := slices.Clone(c.GetAllow())
+	for _, ip := range joined {
+		if !slices.Contains(all, ip.String()) {
+			all = append(all, ip.String())
+		}
+	}
+	return all
+}
 
 // balancer checks the config of the port for load balancers.
 func (c *checker) balancer() {
@@ -20,9 +34,6 @@ func (c *checker) balancer() {
 	if at, err := netip.ParseAddrPort(listenAddress(c.Balancer.GetListen())); err != nil || at.Port() == 0 {
 		c.add(root.To("listen"), "write an IP address and a port, as `listen: 10.0.0.11:7410`, or `listen: \":7410\"` for all addresses",
 			"%q is not an address to listen at", c.Balancer.GetListen())
-	}
-	if len(c.Balancer.GetAllow())+len(c.Balancer.GetHealthChecks()) == 0 {
-		c.add(root, "list the addresses of your balancers, as `allow: [10.0.0.8, 10.0.0.9]`", "no address may ask this port")
 	}
 	c.networks(c.Balancer.GetAllow(), root.To("allow"))
 	c.networks(c.Balancer.GetHealthChecks(), root.To("health_checks"))

@@ -13,7 +13,7 @@ func TestABadPortForBalancersIsRefused(t *testing.T) {
 		faults int
 	}{
 		{":7403", []string{"10.0.0.1", "fd00::/8"}, 0},
-		{"10.0.0.11:7403", nil, 1},
+		{"10.0.0.11:7403", nil, 0},
 		{"10.0.0.11", []string{"lb.example.org", "10.0.0.0/33"}, 3},
 		{":0", []string{"10.0.0.0/8"}, 1},
 	} {

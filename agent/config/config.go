@@ -49,10 +49,14 @@ type Config struct {
 	// Heartbeat overrides the interval that members ask for. 0 means no
 	// override.
 	Heartbeat time.Duration
-	// Balancer opens a port for the health checks of load balancers. Default: none.
+	// Balancer opens a port for the health checks of load balancers. Default: UsualBalancerPort, once a host has
+	// joined as a balancer.
 	Balancer *filev1.BalancerConfig
 	// Fence is the command that powers another host off. {node} stands for its node. Default: none.
 	Fence []string
+	// File is what this config was read from. It is set only in a process that reads the file again at a SIGHUP.
+	// Without it, the agent opens no ports for the PROXY header.
+	File *File
 	// Version is the agent's version. It is only displayed.
 	Version string
 	// Logger is where the agent logs. Default: slog.Default.

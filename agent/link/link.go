@@ -82,6 +82,8 @@ type Link struct {
 	claimsChanged chan struct{}
 	// headers has the last argument of ClaimHeader for each daemon.
 	headers sync.Map
+	// balancerPort is nil before ClaimBalancerPort.
+	balancerPort atomic.Pointer[string]
 
 	// renewal renews the certificate. It is nil unless the certificate files are those in
 	// the data folder. renewals counts the renewals.

@@ -160,6 +160,12 @@ func (l *Link) ClaimHeader(name string, header daemon.Header) {
 	}
 }
 
+// ClaimBalancerPort says that the agent answers balancers at an address that its config does not name.
+func (l *Link) ClaimBalancerPort(address string) {
+	l.balancerPort.Store(&address)
+	l.noteNewClaims()
+}
+
 func (l *Link) noteNewClaims() {
 	select {
 	case l.claimsChanged <- struct{}{}:
@@ -167,9 +173,12 @@ func (l *Link) noteNewClaims() {
 	}
 }
 
-// claimsNow returns the claims with the current change modes and headers.
+// claimsNow returns the claims with the current change modes, headers and port for balancers.
 func (l *Link) claimsNow() *v1.NodeClaims {
 	claims := proto.CloneOf(l.cfg.Claims)
+	if address := l.balancerPort.Load(); address != nil {
+		claims.BalancerAddress = *address
+	}
 	for _, c := range claims.GetServices() {
 		c.ChangeMode = l.held.mode(c.GetDaemon())
 		header, _ := l.headers.Load(c.GetDaemon())

@@ -100,8 +100,8 @@ type Inspector interface {
 type Inspection struct {
 	// ProbeInterval is the pause between probes of a service that answers.
 	ProbeInterval time.Duration
-	// Balancer is nil if the agent has no port for balancers.
-	Balancer *filev1.BalancerConfig
+	// Balancers has the addresses and networks of the balancers.
+	Balancers []string
 }
 
 // SelfChecker has a check without parts. The operator's check replaces it.

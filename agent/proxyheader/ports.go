@@ -49,22 +49,21 @@ func endpointAt(p mailserver.HeaderPort) *v1.Endpoint {
 	return &v1.Endpoint{Host: p.For.GetHost(), Port: p.Number}
 }
 
-// addEndpoints adds the ports that the entry of a daemon lacks, and returns them. They come last, since members
-// and other nodes try the first endpoint, and cannot send the header.
-func addEndpoints(d *filev1.DaemonConfig, ports []mailserver.HeaderPort, version v1.ProxyProtocol) (added []mailserver.HeaderPort) {
+// addEndpoints adds ports to the entry of a daemon. They come last, since members and other nodes try the first
+// endpoint, and cannot send the header.
+func addEndpoints(d *filev1.DaemonConfig, ports []mailserver.HeaderPort, version v1.ProxyProtocol) error {
 	for _, p := range ports {
 		s := slice.Find(d.GetServices(), (*filev1.ServiceConfig).GetName, p.For.GetService())
-		isThere := func(e *filev1.EndpointConfig) bool { return e.GetHost() == p.For.GetHost() && e.GetPort() == p.Number }
-		if slices.ContainsFunc(s.GetEndpoints(), isThere) {
-			continue
+		if len(s.GetEndpoints()) == 0 {
+			return fmt.Errorf("the agent's config lists no endpoints for %s\n  fix: write them there", p.For.GetService())
 		}
 		e := &filev1.EndpointConfig{Host: p.For.GetHost(), Port: p.Number, ProxyProtocol: version}
 		if p.For.GetTls() != v1.Tls_TLS_NONE {
 			e.Tls = p.For.GetTls()
 		}
-		s.Endpoints, added = append(s.Endpoints, e), append(added, p)
+		s.Endpoints = append(s.Endpoints, e)
 	}
-	return added
+	return nil
 }
 
 // checkFree returns an error if a daemon could not open a new port. Postfix would end with that reload.

@@ -60,8 +60,10 @@ type Host struct {
 	Fence, FenceTest []string
 	FenceTimeout     time.Duration
 	ProtectPeerPorts bool
-	// Balancers are the networks in `balancer.allow`.
-	Balancers []netip.Prefix
+	// Balancers returns those of `balancer.allow`, and the hosts that have joined as one.
+	Balancers func() []netip.Prefix
+	// Admission says how far the agent has set up a daemon for the PROXY header. isKept is false if it does not do that.
+	Admission func(daemon string) (_ mailserver.Admission, isKept bool)
 	// Callers returns the MTAs of the host.
 	Callers func() []mailserver.Caller
 	// SecretFaults returns an error for each secret file of the config that every account can read.

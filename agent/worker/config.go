@@ -48,9 +48,12 @@ type Host struct {
 	Observes, LacksRights bool
 	// RanBefore is true if the data folder holds a set.
 	RanBefore bool
+	// Balancers returns the addresses and networks of the balancers. TellsBalancers reports whether they can ask the agent.
+	Balancers      func() []string
+	TellsBalancers func() bool
+
 	// These fields are those of the agent's config.
 	NeverStop     []string
-	Balancer      *filev1.BalancerConfig
 	ProbeInterval time.Duration
 	Probe         func(context.Context, *v1.Endpoint) error
 	// ServingInterval is the pause between probes of a service that answers. WantsQuickProbes is true if

@@ -168,7 +168,7 @@ func (s *service) probeEndpoints(ctx context.Context) error {
 		}
 		results = append(results, err)
 	}
-	refusesBalancers := func() bool { return s.server.RefusesBalancers(ctx, s.host.Balancer.GetAllow()) }
+	refusesBalancers := func() bool { return s.server.RefusesBalancers(ctx, s.host.Balancers()) }
 	return report.WorstProbe(report.MarkNotTried(results, s.answeredPorts, refusesBalancers))
 }
 

@@ -118,7 +118,7 @@ func New(cfg Config) (*Worker, error) {
 		keptMail:  readMark(filepath.Join(spec.Dir, "kept-mail")),
 	}
 	w.beginTakeover(d, spec)
-	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: host.Balancer != nil, Logger: host.Log}
+	w.gate = &monitor.Gatekeeper{Daemon: w.health, TellsBalancers: host.TellsBalancers, Logger: host.Log}
 	w.gate.Gate, _ = w.driver.(gate.Refuser)
 	w.gate.Goal = func() (decide.Goal, context.Context) { return host.Goals.GoalOf(w.name) }
 	for _, c := range spec.Services {

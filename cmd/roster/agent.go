@@ -37,7 +37,7 @@ the error and keeps the old config.`,
 		}
 		showState := unitStatus(os.Getenv("NOTIFY_SOCKET"))
 		return runWithReload(cmd.Context(), logger, func() (*agent.Agent, error) {
-			config, err := agent.LoadConfig(path)
+			config, err := agent.LoadOwnConfig(path)
 			if err != nil {
 				return nil, err
 			}

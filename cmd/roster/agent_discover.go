@@ -36,7 +36,7 @@ func (f *discoverFlags) ensurePassword() (err error) {
 func (f *discoverFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Node, "node", "", "`id` of the node (default: the host's name)")
 	cmd.Flags().StringSliceVar(&f.Hosts, "host", nil, "`address` at which clients reach a daemon that listens on all addresses (default: the host's first IPv4 and first IPv6 address)")
-	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of your balancers; they may then ask the agent at port 7410 which services are ready")
+	cmd.Flags().StringSliceVar(&f.Balancers, "balancer", nil, "`address` or network of balancers that do not join with a balancer's token; they may then ask the agent at port 7410 which services are ready")
 	cmd.Flags().StringVar(&f.Region, "region", "", "`name` of the node's region")
 	cmd.Flags().StringVar(&f.Zone, "zone", "", "`name` of the node's zone")
 	cmd.Flags().StringSliceVar(&f.labels, "label", nil, "give the node the label `key=value`; separate several with commas")

@@ -31,14 +31,17 @@ func newAgentProxyHeader(sh *shell) *cobra.Command {
 address. Run the command as root, on one node after the other. It shows its changes, and asks
 you to confirm them. "roster agent join --balancer" makes the same changes on a new node.
 
+For a balancer with a token of "roster token create balancer", an agent that acts makes these
+changes by itself. Use the command for other balancers, or if "roster status" asks for it.
+
 Postfix and Dovecot get a further port for each service, such as 20025 beside 25. Only the
 balancers and this host can use these ports. The old ports stay open, and the renderer moves to
 a new port once it has reached that port.
 
 Stalwart gets the changes of "roster agent join --trust".
 
-Run the command again after you have added a balancer, or changed an entry in Postfix's
-master.cf. See docs/operate/traffic.md.`,
+Run the command again after you have changed an entry in Postfix's master.cf. See
+docs/operate/traffic.md.`,
 		Example: "  roster agent proxy-header --balancer 10.0.0.8,10.0.0.9",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return h.run(cmd.Context()) },

@@ -22,7 +22,10 @@ func newEndpointForget(sh *shell) *cobra.Command {
 		Use:   "forget NAME",
 		Short: "Stop expecting reports from a balancer that no longer exists",
 		Long: `Stop expecting reports from a balancer that no longer exists. Until you do, "roster status"
-warns that the balancer does not report. NAME is the name in that warning.`,
+warns that the balancer does not report. NAME is the name in that warning.
+
+If the balancer has joined with the token of a balancer, the nodes no longer trust it. It then
+needs a new token to pass clients on.`,
 		Example: "  roster endpoint forget lb-2",
 		Args:    arguments(1, 1),
 	}

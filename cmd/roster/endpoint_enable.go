@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -33,9 +34,10 @@ First create TOKEN with "roster token create balancer".
 The command does these steps:
 
 1. It gets a certificate with which this host can read the cluster's state.
-2. It writes the balancer's config. It keeps your old config file as NAME.before-roster.
-3. It starts the systemd unit roster-render, which updates the config from now on.
-4. With --shared-address, it sets up keepalived. Run the same command on each balancer.
+2. It waits until the nodes take the PROXY header from this host.
+3. It writes the balancer's config. It keeps your old config file as NAME.before-roster.
+4. It starts the systemd unit roster-render, which updates the config from now on.
+5. With --shared-address, it sets up keepalived. Run the same command on each balancer.
 
 FLAGS are flags of "roster endpoint render". The command saves them in ` + renderUnit.envFile() + `.`,
 		Example: "  roster endpoint enable haproxy - -- --https-cert /etc/haproxy/site.pem",
@@ -64,6 +66,14 @@ FLAGS are flags of "roster endpoint render". The command saves them in ` + rende
 			}
 			if err := renderUnit.join(cmd.Context(), sh, token, r.reporter.Name); err != nil {
 				return err
+			}
+			refusing, err := awaitNodes(cmd.Context(), sh, token, r.reporter.Name)
+			if err != nil {
+				return err
+			}
+			if len(refusing) > 0 && sharing != "" {
+				return fmt.Errorf("this balancer cannot use %s, so it must not get the shared address\n"+
+					"  fix: do what the notes above say, and repeat this command with a new token", strings.Join(refusing, ", "))
 			}
 			return startBalancer(cmd.Context(), sh, flags, sharing)
 		},

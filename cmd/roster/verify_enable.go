@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"roster/client/identity"
+	"roster/cmd/internal/announce"
 	"roster/cmd/internal/exit"
 	"roster/fsm"
 )
@@ -105,7 +106,7 @@ func lastingPath(path string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// joinVerifier gets the unit's certificate. Without a token, the unit must have one.
+// joinVerifier gets the unit's certificate, and makes this host's address known. Without a token, the unit must have one.
 func joinVerifier(ctx context.Context, sh *shell, tokens []string, name string) error {
 	if len(tokens) == 0 {
 		if _, err := identity.In(verifyUnit.userFolder()).Leaf(); err != nil {
@@ -117,7 +118,19 @@ func joinVerifier(ctx context.Context, sh *shell, tokens []string, name string) 
 	if err != nil {
 		return err
 	}
-	return verifyUnit.join(ctx, sh, token, name+fsm.VerifierSuffix)
+	if err := verifyUnit.join(ctx, sh, token, name+fsm.VerifierSuffix); err != nil || token.Role != identity.Verifier {
+		return err
+	}
+	link, err := verifyUnit.open(sh, token)
+	if err != nil {
+		return err
+	}
+	defer link.Close()
+	result, err := announce.ThisHost().Announce(ctx, link)
+	if err == nil && !result.Trusted {
+		return verifyUnit.untrusted("roster verify forget " + name)
+	}
+	return err
 }
 
 // startVerifier makes one round, and then starts the unit. Flags that test nothing do not replace those in force.

@@ -29,7 +29,7 @@ func newVerifyForget(sh *shell) *cobra.Command {
 		Short: "Stop expecting reports from a verifier, so that no work waits for it",
 		Long: `Stop expecting reports from a verifier, which is a running "roster verify --watch". Use this
 command after you have stopped a verifier permanently. Otherwise, maintenances and changes of
-the topology can wait for its next test.
+the topology can wait for its next test. Its host also loses its exemption from bans.
 
 "roster verify list" shows the names.`,
 		Example: "  roster verify forget office",

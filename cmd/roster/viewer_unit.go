@@ -88,7 +88,7 @@ func (u viewerUnit) join(ctx context.Context, sh *shell, token identity.Token, n
 	ctx, cancel := sh.connect.Call(ctx)
 	defer cancel()
 	joined, err := client.Join(ctx, sh.joinConfig(""), token, name)
-	nameInUse := client.Reason(err) == reasons.RendererExists || client.Reason(err) == reasons.VerifierExists
+	nameInUse := slices.Contains([]string{reasons.RendererExists, reasons.VerifierExists, reasons.HostIsTrusted}, client.Reason(err))
 	if nameInUse && hasHostCertificate(identity.In(folder), token.Cluster, name) {
 		sh.printLine("This host keeps its certificate. The token was not used.")
 		return nil
@@ -104,6 +104,21 @@ func (u viewerUnit) join(ctx context.Context, sh *shell, token identity.Token, n
 		return err
 	}
 	return connect.SaveContext(config, &filev1.Context{Name: joined.GetCluster(), Members: joined.GetMembers(), Ca: own.CA, Cert: own.Cert, Key: own.Key})
+}
+
+// open connects with the unit's certificate to the members of a token.
+func (u viewerUnit) open(sh *shell, token identity.Token) (*connect.Link, error) {
+	flags := connect.Flags{Members: sh.connect.Members, Files: identity.In(u.userFolder()), Timeout: connect.DefaultTimeout}
+	if len(flags.Members) == 0 {
+		flags.Members = token.Members
+	}
+	return flags.Open()
+}
+
+// untrusted returns the error for a host that has kept the certificate of a viewer. forget frees its name.
+func (u viewerUnit) untrusted(forget string) error {
+	return fmt.Errorf("this host still has the certificate of a viewer, since its name is in use\n"+
+		"  fix: stop the unit %s, run `%s` as an operator, and repeat this command", u.name(), forget)
 }
 
 // hasHostCertificate reports whether the files have the certificate that a viewer's token gives to a name.

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -64,6 +65,15 @@ func (p *fixture) deliveringVerifiers(count int) error {
 	return nil
 }
 
+// awaitVerifiersKnown waits until the first agent has saved so many addresses of verifiers.
+func (p *fixture) awaitVerifiersKnown(count int) {
+	cluster.Until(p.T, platform.Bound, fmt.Sprint("the agent knows ", count, " verifiers"), func() error {
+		var known struct{ Verifiers []string }
+		text, err := os.ReadFile(p.Hosts[0].Path("/var/lib/roster/agent/callers.json"))
+		return errors.Join(err, json.Unmarshal(text, &known), unless(len(known.Verifiers) == count, string(text)))
+	})
+}
+
 func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	require.Long(t)
 	require.Systemd(t)
@@ -81,22 +91,24 @@ func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	}
 	const withPassword = `cd /etc/roster; umask 077; echo "$0" >probe.password; chown nobody probe.password; `
 
-	office.Run("sh", "-c", withPassword+"! "+enable(p.Token("viewer"))+" && ! systemctl is-enabled roster-verify", "wrong-word")
+	office.Run("sh", "-c", withPassword+"! "+enable(p.Token("verifier"))+" && ! systemctl is-enabled roster-verify", "wrong-word")
 	office.Run("sh", "-c", withPassword+enable("")+" && systemctl is-enabled roster-verify", accounts.Password)
 	cluster.Until(t, platform.Bound, "mail has gone through", func() error { return p.deliveringVerifiers(1) })
 	t.Log(p.CLI("status").OK(t), p.CLI("verify", "list").OK(t))
+	p.awaitVerifiersKnown(1)
 
 	stop, forget, _ := strings.Cut(verifyRecipe(t, "verify forget"), "\nroster ")
 	office.Run("sh", "-c", stop)
 	p.CLI(strings.Fields(strings.Replace(forget, "NAME", "office", 1))...).OK(t)
 	p.Must(p.deliveringVerifiers(0))
+	p.awaitVerifiersKnown(0)
 
 	fill := strings.NewReplacer("ADDRESS", probe, "FILE", "probe.password --name office --tls-ca root.pem")
 	commandFor := func(cause string) (command string) {
 		cluster.Until(t, platform.Bound, "the item has the cause "+cause, func() (err error) { command, err = p.verifierItem(cause); return err })
 		return "cd /etc/roster; " + fill.Replace(command)
 	}
-	office.Run("sh", "-c", "export ROSTER_TOKEN="+p.Token("viewer")+"; "+commandFor(reasons.VerifierMissing))
+	office.Run("sh", "-c", "export ROSTER_TOKEN="+p.Token("verifier")+"; "+commandFor(reasons.VerifierMissing))
 	commandFor("")
 }
 

@@ -65,13 +65,13 @@ func (s *fixture) bootBalancer(root string) balancerHost {
 
 // enable runs commands that end with `roster endpoint enable`, and returns their output.
 func (lb balancerHost) enable(commands, name string) string {
-	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
+	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "balancer").OK(lb.s.t).Stdout, "\n")
 	return lb.Run("sh", "-ec", manual.WithTokens(commands, map[string]string{"viewer": token})+" --name "+name+" "+haproxy.NoHeader+" "+plainToNodes)
 }
 
 // refusesToShare tries some shared addresses. Each attempt must fail before it changes the host.
 func (lb balancerHost) refusesToShare(addresses ...string) {
-	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "viewer").OK(lb.s.t).Stdout, "\n")
+	token, _, _ := strings.Cut(lb.s.CLI("token", "create", "balancer").OK(lb.s.t).Stdout, "\n")
 	for _, address := range addresses {
 		lb.s.t.Log(lb.Run("env", "ROSTER_TOKEN="+token, "sh", "-c", `! roster endpoint enable haproxy - --shared-address $0 2>&1 &&
 			test ! -e /etc/keepalived/keepalived.conf -a ! -e /etc/roster/render`, address))

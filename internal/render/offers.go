@@ -71,7 +71,7 @@ func (j judge) addressHazards(s *v1.BackendServer, e *v1.Endpoint) (all []hazard
 // reports none, and Postfix and Dovecot usually have some.
 func trustIsUnknown(s *v1.BackendServer) bool {
 	if s.GetTrust() == nil {
-		return s.GetSoftware() == "postfix" || s.GetSoftware() == "dovecot"
+		return trust.IsReported(s)
 	}
 	return s.GetTrust().GetIncomplete()
 }

@@ -25,8 +25,8 @@ type Gatekeeper struct {
 	Goal func() (decide.Goal, context.Context)
 	// Gate is nil if the daemon has none.
 	Gate gate.Refuser
-	// TellsBalancers is true if the agent has a port for balancers, which keeps clients away too.
-	TellsBalancers bool
+	// TellsBalancers reports whether the agent has a port for balancers, which keeps clients away too. It may be nil.
+	TellsBalancers func() bool
 	Logger         *slog.Logger
 
 	mu sync.Mutex
@@ -100,7 +100,7 @@ func (g *Gatekeeper) refuse(ctx context.Context, want daemon.Set, lasts time.Dur
 		}
 	}
 	for _, s := range g.Daemon.services {
-		told := want[s.name()] == daemon.Closed && g.TellsBalancers
+		told := want[s.name()] == daemon.Closed && g.TellsBalancers != nil && g.TellsBalancers()
 		refuses := told || len(closed[s.name()]) > 0
 		if s.putRefusal(refuses) {
 			g.Logger.Info("service", "service", s.name(), "refuses_clients", refuses)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/dovecot/doveconf"
 	"roster/agent/mailserver/setup"
+	"roster/internal/slice"
 	v1 "roster/proto/roster/v1"
 )
 
@@ -24,7 +26,11 @@ const (
 // PlanHeader implements mailserver.HeaderOpener.
 func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (change mailserver.HeaderChange, _ error) {
 	change.Version = v1.ProxyProtocol_PROXY_PROTOCOL_V2
-	program, err := s.conf().Program(ctx)
+	config, err := s.configFile(ctx)
+	if err != nil {
+		return change, err
+	}
+	former, err := mailserver.BalancersIn(headerFileBeside(config))
 	if err != nil {
 		return change, err
 	}
@@ -32,11 +38,10 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 	if err != nil {
 		return change, err
 	}
-	text, err := headerConfig(settings, wish)
+	text, err := headerConfig(settings, former, wish)
 	if err != nil {
 		return change, err
 	}
-	config := cmp.Or(s.conf().Config(), program.DefaultConfig)
 	if change.Edits, err = s.planInclude(config, text); err != nil {
 		return change, err
 	}
@@ -50,13 +55,20 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 	return change, nil
 }
 
+func (s *Server) configFile(ctx context.Context) (string, error) {
+	program, err := s.conf().Program(ctx)
+	return cmp.Or(s.conf().Config(), program.DefaultConfig), err
+}
+
+func headerFileBeside(config string) string { return filepath.Join(filepath.Dir(config), headerFile) }
+
 // planInclude returns the step that writes headerFile and includes it in a config, unless that is done.
 func (s *Server) planInclude(config, text string) ([]setup.Step, error) {
 	old, err := os.ReadFile(config)
 	if err != nil {
 		return nil, err
 	}
-	own := setup.File{Path: filepath.Join(filepath.Dir(config), headerFile), Text: text}
+	own := setup.File{Path: headerFileBeside(config), Text: text}
 	files, include := []setup.File{own}, "!include "+own.Path+"\n"
 	if !strings.Contains("\n"+string(old), "\n"+include) {
 		files = append(files, setup.File{Path: config, Text: strings.TrimRight(string(old), "\n") + "\n" + include})
@@ -72,9 +84,13 @@ func (s *Server) planInclude(config, text string) ([]setup.Step, error) {
 	}}}, nil
 }
 
-// headerConfig returns the text of headerFile. It keeps the proxies that Dovecot trusts already.
-func headerConfig(settings *doveconf.Section, wish mailserver.HeaderWish) (string, error) {
-	proxies := append(settings.List(trustedProxies), "127.0.0.1", "::1") // the agent's probes send the header too
+// headerConfig returns the text of headerFile. It keeps the proxies that Dovecot trusts already, but for the
+// former balancers.
+func headerConfig(settings *doveconf.Section, former []netip.Addr, wish mailserver.HeaderWish) (string, error) {
+	proxies := slices.DeleteFunc(settings.List(trustedProxies), func(proxy string) bool {
+		return slices.Contains(slice.Map(former, netip.Addr.String), proxy)
+	})
+	proxies = append(proxies, "127.0.0.1", "::1") // the agent's probes send the header too
 	for _, ip := range wish.Balancers {
 		proxies = append(proxies, ip.String())
 	}
@@ -92,7 +108,7 @@ func headerConfig(settings *doveconf.Section, wish mailserver.HeaderWish) (strin
 		}
 	}
 	slices.Sort(proxies)
-	return "# Written by \"roster agent proxy-header\".\n" +
+	return "# Roster writes this file.\n" + mailserver.BalancersComment(wish.Balancers) +
 		trustedProxies + " = " + strings.Join(slices.Compact(proxies), " ") + "\n" + strings.Join(listeners, ""), nil
 }
 

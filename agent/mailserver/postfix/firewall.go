@@ -17,6 +17,7 @@ import (
 
 	"roster/agent/host/formerunit"
 	"roster/agent/host/hosttool"
+	"roster/agent/mailserver"
 	"roster/agent/mailserver/setup"
 	"roster/internal/slice"
 	"roster/proto/hostport"
@@ -31,8 +32,8 @@ import (
 // stranger is a loopback address that the rule refuses. So an agent without root's rights can test the rule.
 const stranger = "127.0.0.99"
 
-const rulesFormat = `# Written by "roster agent proxy-header". Postfix believes the PROXY header of any host that reaches these ports.
-table inet %[1]s
+const rulesFormat = `# Roster writes this file. Postfix believes the PROXY header of any host that reaches these ports.
+%[4]stable inet %[1]s
 delete table inet %[1]s
 table inet %[1]s {
   chain incoming {
@@ -48,7 +49,7 @@ table inet %[1]s {
 `
 
 // nftables.service deletes the rules of everybody when it starts or reloads, so this unit follows it.
-const unitFormat = `# Written by "roster agent proxy-header".
+const unitFormat = `# Roster writes this file.
 [Unit]
 Description=Firewall rule for the ports at which Postfix takes the PROXY header
 After=nftables.service
@@ -91,7 +92,7 @@ func (f firewall) plan(ctx context.Context, ports []uint32, balancers []netip.Ad
 	for _, ip := range balancers {
 		admitted += fmt.Sprintf("    %s saddr %s accept\n", map[bool]string{true: "ip", false: "ip6"}[ip.Is4()], ip)
 	}
-	rules := fmt.Sprintf(rulesFormat, strings.ReplaceAll(f.name, "-", "_"), numbers, admitted)
+	rules := fmt.Sprintf(rulesFormat, strings.ReplaceAll(f.name, "-", "_"), numbers, admitted, mailserver.BalancersComment(balancers))
 	if _, err := hosttool.RunNft(ctx, []byte(rules), "--check", "-f", "-"); err != nil {
 		return nil, fmt.Errorf("the ports with the header need a firewall rule: %w", err)
 	}

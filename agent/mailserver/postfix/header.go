@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
+	"roster/agent/host/procfs"
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/postfix/postconf"
 	"roster/agent/mailserver/setup"
@@ -59,6 +63,37 @@ func (s *Server) PlanHeader(ctx context.Context, wish mailserver.HeaderWish) (ch
 		return s.daemon.Runner().Run(ctx, []string{"postfix", "-c", s.conf().Folder(), "reload"})
 	}}
 	return change, nil
+}
+
+// HeaderNow implements mailserver.HeaderOpener. Only the firewall rule names the balancers.
+func (s *Server) HeaderNow(context.Context) (mailserver.HeaderState, error) {
+	balancers, err := mailserver.BalancersIn(s.firewall().file)
+	return mailserver.HeaderState{Balancers: balancers}, err
+}
+
+// CheckReload implements mailserver.HeaderOpener. Sessions outlast a reload.
+func (s *Server) CheckReload(ctx context.Context) error {
+	main, err := s.conf().Main(ctx)
+	if err != nil {
+		return err
+	}
+	text, err := os.ReadFile(filepath.Join(main["queue_directory"], main["process_id_directory"], "master.pid"))
+	if err != nil {
+		return err
+	}
+	pid, _ := strconv.Atoi(strings.TrimSpace(string(text))) // no process has 0
+	master, err := procfs.Find(pid)
+	if err != nil {
+		return fmt.Errorf("find the master process of Postfix: %w", err)
+	}
+	const tick = 10 * time.Millisecond // the start of a process is rounded down to it
+	loaded := s.LastReload(master).Add(tick)
+	for _, path := range s.conf().Files() {
+		if file, err := os.Stat(path); err != nil || file.ModTime().After(loaded) {
+			return fmt.Errorf("%s has changed since Postfix was last reloaded", path)
+		}
+	}
+	return nil
 }
 
 func (s *Server) masterFile() string { return s.conf().Folder() + "/master.cf" }

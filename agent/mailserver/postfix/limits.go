@@ -86,7 +86,7 @@ func callersOf(e *v1.Endpoint, in mailserver.Inspection) (all []caller) {
 		}
 		all = append(all, caller{name: "the agent", from: own, pauses: pauses, hasLoopback: true})
 	}
-	for _, allowed := range in.Balancer.GetAllow() {
+	for _, allowed := range in.Balancers {
 		if from, known := parseNetwork(allowed); known {
 			all = append(all, caller{name: "the check of the balancer " + allowed, from: from, pauses: map[string]time.Duration{connectionRate: balancerInterval}})
 		}

@@ -7,13 +7,12 @@ import (
 
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/postfix/postconf"
-	filev1 "roster/proto/roster/file/v1"
 	v1 "roster/proto/roster/v1"
 )
 
 func TestLimitsAreComparedWithTheRatesOfAgentAndBalancer(t *testing.T) {
 	const agent, balancer = "192.0.2.11/32", "192.0.2.9/32"
-	in := mailserver.Inspection{ProbeInterval: 5 * time.Second, Balancer: &filev1.BalancerConfig{Allow: []string{"192.0.2.9"}}}
+	in := mailserver.Inspection{ProbeInterval: 5 * time.Second, Balancers: []string{"192.0.2.9"}}
 	for _, c := range []struct {
 		limit, unit, exempt string
 		// want says whether each excess is certain.

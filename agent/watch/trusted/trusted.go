@@ -46,6 +46,12 @@ type PortGuard interface {
 	GuardPorts(context.Context) error
 }
 
+// Admitter is a daemon whose driver makes it take the PROXY header of the hosts that have joined as a balancer.
+type Admitter interface {
+	// Admission says how far that is. Without this method, the daemon counts as ready for each balancer.
+	Admission(context.Context) mailserver.Admission
+}
+
 // Copier has ports for the PROXY header that are copies of other ports.
 type Copier interface {
 	// StaleCopy returns an error if a port has changed since it was copied. Clients of a balancer would miss that change.
@@ -55,14 +61,17 @@ type Copier interface {
 // warnStaleCopy is the code of that error.
 const warnStaleCopy = "HEADER_PORT_DIFFERS"
 
+// warnOldBalancers is the code of an Admission with the wrong balancers.
+const warnOldBalancers = "BALANCERS_NOT_CURRENT"
+
 // Kind watches the daemons that have a Teller.
 var Kind = watch.Kind{Open: open, Inspect: inspect}
 
 type watcher struct {
 	daemon watch.Daemon
 	teller Teller
-	// stale is nil unless a copy differs.
-	stale atomic.Pointer[v1.Notice]
+	// stale is nil unless a copy differs. outdated is nil unless the daemon stays with the wrong balancers.
+	stale, outdated atomic.Pointer[v1.Notice]
 }
 
 var _ interface {
@@ -86,6 +95,7 @@ func (w *watcher) Run(ctx context.Context) {
 			found.UnguardedPorts = w.guardAgain(ctx)
 		}
 		w.stale.Store(w.staleCopy(ctx))
+		w.outdated.Store(addAdmission(found, w.admission(ctx)))
 		if ctx.Err() == nil {
 			w.daemon.Health.PutReport(func(r *v1.DaemonReport) { r.Trust = found })
 		}
@@ -94,10 +104,32 @@ func (w *watcher) Run(ctx context.Context) {
 
 // Notices implements watch.Noticer.
 func (w *watcher) Notices() []*v1.Notice {
-	if n := w.stale.Load(); n != nil {
-		return []*v1.Notice{n}
+	return slice.Filter([]*v1.Notice{w.stale.Load(), w.outdated.Load()}, func(n *v1.Notice) bool { return n != nil })
+}
+
+func (w *watcher) admission(ctx context.Context) mailserver.Admission {
+	if kept, isKept := w.daemon.Host.Admission(w.daemon.Spec.Name); isKept {
+		return kept
 	}
-	return nil
+	if own, has := mailserver.As[Admitter](w.daemon.Server); has {
+		return own.Admission(ctx)
+	}
+	joined, _ := w.daemon.Spec.Callers()
+	return mailserver.Admission{Balancers: joined.Balancers}
+}
+
+// addAdmission adds an admission to a report, and returns its warning, or nil. If the daemon takes no header yet,
+// the renderer reports that.
+func addAdmission(to *v1.AddressTrust, a mailserver.Admission) *v1.Notice {
+	to.AdmittedBalancers = slice.Map(a.Balancers, netip.Addr.String)
+	if a.Obstacle == nil {
+		return nil
+	}
+	to.AdmissionObstacle = a.Obstacle.Error()
+	if !a.TakesHeader {
+		return nil
+	}
+	return diagnosis.Of(a.Obstacle).Warning(warnOldBalancers)
 }
 
 func (w *watcher) staleCopy(ctx context.Context) *v1.Notice {
@@ -121,17 +153,17 @@ func (w *watcher) guardAgain(ctx context.Context) []uint32 {
 }
 
 func (w *watcher) read(ctx context.Context) *v1.AddressTrust {
-	d := w.daemon
+	d, balancers := w.daemon, w.daemon.Host.Balancers()
 	process := mailserver.WithoutHeader(d.Spec.Dir)
 	found := &v1.AddressTrust{AwaitsHeader: process.PID != 0 && process.Alive()}
 	for _, e := range d.Spec.Endpoints(nil) {
 		if e.GetProxyProtocol() != 0 && !found.GetAwaitsHeader() {
 			continue
 		}
-		lists, err := w.teller.Trusted(ctx, e, d.Host.Balancers)
+		lists, err := w.teller.Trusted(ctx, e, balancers)
 		found.Incomplete = found.GetIncomplete() || err != nil
 		for _, l := range lists {
-			add(found, l, e.GetPort(), d.Host.Balancers)
+			add(found, l, e.GetPort(), balancers)
 		}
 	}
 	if guard, has := mailserver.As[PortGuard](d.Server); has {

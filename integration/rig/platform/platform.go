@@ -67,6 +67,8 @@ type Options struct {
 	Rspamd bool
 	// Header confirms the question of the join, so that the daemons get ports with the PROXY header.
 	Header bool
+	// NoBalancer leaves --balancer out of the join.
+	NoBalancer bool
 	// MayCrash lets the test pass although Dovecot crashes. Such a test judges Host.Crashes itself.
 	MayCrash bool
 	// Configure has shell commands that run on each mail host before its daemons start.

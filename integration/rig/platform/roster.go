@@ -74,7 +74,10 @@ func (p *Platform) Adopt() {
 func (p *Platform) AdoptWith(edit string) {
 	p.T.Helper()
 	token := p.Token("agent", "--uses", strconv.Itoa(len(p.Hosts)))
-	join := `"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1 --balancer "$BALANCER"`
+	join := `"$ROSTER" agent join ` + token + ` --node "$NAME" --storage nfs-1`
+	if !p.options.NoBalancer {
+		join += ` --balancer "$BALANCER"`
+	}
 	if p.options.Header {
 		join += " --yes"
 	}

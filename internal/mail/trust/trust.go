@@ -71,6 +71,11 @@ func Setting(t *v1.AddressTrust, port uint32, further ...netip.Addr) string {
 	return ""
 }
 
+// IsReported reports whether a current agent says which addresses a server trusts. It may not have done so yet.
+func IsReported(s *v1.BackendServer) bool {
+	return s.GetTrust() != nil || s.GetSoftware() == "postfix" || s.GetSoftware() == "dovecot"
+}
+
 // NeedsHeader reports whether a service can only tell its clients apart by the PROXY header. HTTP has
 // headers of its own, and LMTP treats all clients alike.
 func NeedsHeader(name string) bool {

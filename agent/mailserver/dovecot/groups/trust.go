@@ -14,9 +14,10 @@ import (
 
 // This file keeps the nodes of the store in login_trusted_networks. Dovecot then takes a client's address from them.
 
-func (s *Server) peersFile() string {
-	return filepath.Join(filepath.Dir(s.cfg.Include), "dovecot-peers.conf")
-}
+// PeersFile is the name of the file with these nodes. It may be loaded at any time.
+const PeersFile = "dovecot-peers.conf"
+
+func (s *Server) peersFile() string { return filepath.Join(filepath.Dir(s.cfg.Include), PeersFile) }
 
 // peersText adds some hosts to the networks that the operator trusts. It skips an address without a port.
 func peersText(series string, addresses []string) string {
