@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -45,6 +46,19 @@ func TestEachCommandLineInTheManualHasVerbsAndFlagsThatExist(t *testing.T) {
 	}
 	if checked < 300 || checkCommandLine([]string{"node", "drain", "--deadlin=1m"}) == nil || checkCommandLine([]string{"node", "drains"}) == nil {
 		t.Errorf("the check does not work: it found %d command lines", checked)
+	}
+}
+
+// The file has the arguments of each call in the manual of that release, and each command with all its flags.
+func TestTheCommandLinesOfTheLastReleaseHaveVerbsAndFlagsThatExist(t *testing.T) {
+	text, err := os.ReadFile("testdata/commands-0.5.0.txt")
+	if err != nil || len(text) == 0 {
+		t.Fatalf("the list is missing or empty: %v", err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if err := checkCommandLine(strings.Fields(line)); err != nil {
+			t.Errorf("roster %s: %v", strings.TrimSpace(line), err)
+		}
 	}
 }
 
