@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -9,6 +10,7 @@ import (
 	"roster/cmd/internal/exit"
 	"roster/cmd/internal/view"
 	"roster/proto/english"
+	filev1 "roster/proto/roster/file/v1"
 )
 
 func newAgentCheck(sh *shell) *cobra.Command {
@@ -41,29 +43,35 @@ store. See docs/mail-servers/dovecot/shared-files.md.`,
 		Example: "  roster agent check --config /etc/roster/agent.yaml",
 	}
 	addAgentConfigFlag(cmd, &path)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		config, err := agent.LoadConfig(path)
-		if err != nil {
-			return err
-		}
-		found, err := agent.Inspect(cmd.Context(), config)
-		if err != nil {
-			return fmt.Errorf("%s: %w", path, err)
-		}
-		if err := sh.printPlain(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Mode()) }); err != nil {
-			return err
-		}
-		if err := config.Tolerated(); err != nil {
-			return fmt.Errorf("%s: %w", path, err)
-		}
-		faults := 0
-		for _, d := range found.GetDaemons() {
-			faults += len(d.GetFaults())
-		}
-		if faults > 0 {
-			return exit.With(exit.Failed, fmt.Errorf("%s found", english.Count(faults, "fault")))
-		}
-		return nil
-	}
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return checkAgent(cmd.Context(), sh, path, agent.Inspect) }
 	return cmd
+}
+
+// checkAgent prints what inspect finds with the config at path. It returns an error if that has a fault.
+func checkAgent(ctx context.Context, sh *shell, path string, inspect func(context.Context, agent.Config) (*filev1.AgentCheck, error)) error {
+	config, err := agent.LoadConfig(path)
+	if err != nil {
+		return err
+	}
+	found, err := inspect(ctx, config)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if err := sh.printPlain(found, func(look view.Look) string { return view.AgentCheck(look, found, config.Mode()) }); err != nil {
+		return err
+	}
+	if err := config.Tolerated(); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if faults := countFaults(found); faults > 0 {
+		return exit.With(exit.Failed, fmt.Errorf("%s found", english.Count(faults, "fault")))
+	}
+	return nil
+}
+
+func countFaults(found *filev1.AgentCheck) (faults int) {
+	for _, d := range found.GetDaemons() {
+		faults += len(d.GetFaults())
+	}
+	return faults
 }

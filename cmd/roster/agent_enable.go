@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"roster/agent"
+	"roster/cmd/internal/exit"
 	"roster/proto/atomicfile"
 	filev1 "roster/proto/roster/file/v1"
 )
@@ -37,6 +38,7 @@ func writeGateOrder(config agent.Config) error {
 
 func newAgentEnable(sh *shell) *cobra.Command {
 	var act bool
+	var users usersFlags
 	cmd := &cobra.Command{
 		Use:   "enable",
 		Short: "Start the agent with systemd, now and at each boot",
@@ -48,16 +50,28 @@ With --act, the agent runs as root, so that it can start and stop daemons. But i
 config says "mode: observe", it changes nothing until you run "roster node activate".
 
 --act also enables the systemd unit roster-gate. At each boot, that unit closes the ports of
-the services that this node should not serve.`,
+the services that this node should not serve.
+
+--users also changes the config of a Dovecot on shared files, and reloads it. The command shows
+these changes, and asks. If Dovecot has no password for doveadm, the command asks for one, or
+reads it from ` + doveadmVariable + `. It ends with "roster agent check". See
+docs/mail-servers/dovecot/shared-files.md.`,
 	}
 	cmd.Flags().BoolVar(&act, "act", false, "give the agent the rights to start and stop daemons, and enable the unit roster-gate")
+	users.addTo(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if users.fence != "" && !users.wanted {
+			return exit.Usagef("--fence needs --users\n  fix: add --users")
+		}
 		if err := agentUnit.checkHost(cmd.Context(), "run `roster agent` yourself"); err != nil {
 			return err
 		}
 		config, err := agent.LoadConfig(defaultAgentConfig)
 		if err != nil {
 			return err
+		}
+		if users.wanted {
+			return users.prepare(cmd.Context(), sh, config)
 		}
 		verb := "start"
 		if act {

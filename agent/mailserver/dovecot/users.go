@@ -25,9 +25,7 @@ func (s *Server) Users(c users.Config) users.Config {
 
 // InspectUsers implements users.Inspector.
 func (s *Server) InspectUsers(ctx context.Context, c users.Config, found *filev1.DaemonCheck) {
-	cfg := s.groupsConfig(c)
-	cfg.ReadOnly = true
-	server := groups.New(cfg)
+	server := s.reader(c)
 	found.Unlisted = slices.DeleteFunc(found.GetUnlisted(), func(address string) bool { return groups.IsPeerPort(c.Address, address) })
 	guard, by := server.Guard(ctx, nil), users.Grouping(c.DataDir)
 	review := server.Review(ctx)

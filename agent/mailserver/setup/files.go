@@ -10,7 +10,7 @@ import (
 	"roster/proto/atomicfile"
 )
 
-// File is the new text of a file of the host. It has no secret.
+// File is the new text of a file of the host. A new file must have no secret.
 type File struct{ Path, Text string }
 
 // Differs reports whether the file has another text now, or is missing.

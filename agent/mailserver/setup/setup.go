@@ -1,5 +1,5 @@
 // Package setup describes changes to a host and its mail servers, so that the operator can read them before
-// they are made. The packages takeover and proxyheader make the plans, and the command line shows and runs
+// they are made. Mail servers and package proxyheader make the plans, and the command line shows and runs
 // them. It must know none of these.
 package setup
 
