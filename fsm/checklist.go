@@ -33,6 +33,12 @@ func (s *State) Backup(kind v1.BackupKind) *storev1.Backup {
 	return tableBackups.find(s.db.Txn(false), backupKey(&storev1.Backup{Kind: kind}))
 }
 
+// HasRecoveryFile reports whether a host has stored a recovery file since the last restore or recovery.
+func (s *State) HasRecoveryFile() bool {
+	saved := s.Backup(v1.BackupKind_BACKUP_KIND_RECOVERY_FILE)
+	return saved != nil && saved.GetEpoch() == s.Cluster().GetEpoch()
+}
+
 func backupKey(b *storev1.Backup) string { return numberKey(uint64(b.GetKind())) }
 
 func (d *draft) acceptItems(c *storev1.AcceptItems) *storev1.Result {

@@ -42,7 +42,7 @@ func (s *State) Renderers() []*v1.Renderer { return tableRenderers.all(s.db.Txn(
 func (d *draft) reportRenderer(c *storev1.ReportRenderer) *storev1.Result {
 	err := cmp.Or(checkIdentifier("name", c.GetName()), checkText("failure", c.GetFailure(), MaxText),
 		checkUnusable(c.GetUnusable()), checkRisks(c.GetRisks()), checkRendererAddresses(c.GetAddresses()),
-		checkUnusable(c.GetDisabled()), checkBalancerPorts(c.GetPorts()))
+		checkUnusable(c.GetDisabled()), checkBalancerPorts(c.GetPorts()), checkSharedAddress(c.GetSharedAddress()))
 	if err != nil {
 		return invalid(err)
 	}
@@ -64,6 +64,7 @@ func RendererAfter(before *v1.Renderer, c *storev1.ReportRenderer, actor string,
 	return &v1.Renderer{
 		Name: c.GetName(), Failure: c.GetFailure(), Unusable: c.GetUnusable(), PlainToNodes: c.GetPlainToNodes(), Risks: c.GetRisks(),
 		Addresses: c.GetAddresses(), Ports: portsAfter(before.GetPorts(), c.GetPorts()), Disabled: c.GetDisabled(), Actor: actor, ReportTime: at,
+		SharedAddress: c.GetSharedAddress(),
 	}
 }
 
@@ -109,6 +110,14 @@ func checkBalancerPorts(all []*v1.BalancerPort) error {
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkSharedAddress admits only an IP address, because `roster doctor` prints it in a command.
+func checkSharedAddress(text string) error {
+	if ip, err := netip.ParseAddr(text); text != "" && (err != nil || ip.Zone() != "") {
+		return fmt.Errorf("shared_address %q is not an IP address", clip(text))
 	}
 	return nil
 }

@@ -181,6 +181,10 @@ var additions = map[protoreflect.FullName]need{
 	"roster.v1.Cluster.no_certificates": {schema: schema.Sixth},
 	"roster.v1.Member.ports":            {schema: schema.Sixth},
 
+	"roster.v1.TOKEN_KIND_BACKUP":                   {schema: schema.Sixth},
+	"roster.store.v1.ReportRenderer.shared_address": {schema: schema.Sixth},
+	"roster.v1.Renderer.shared_address":             {schema: schema.Sixth},
+
 	"roster.store.v1.Command.accept_items":      {schema: schema.Sixth},
 	"roster.store.v1.Command.withdraw_items":    {schema: schema.Sixth},
 	"roster.store.v1.Command.note_backup":       {schema: schema.Sixth},

@@ -4,6 +4,7 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -25,6 +26,15 @@ const (
 	// instead of "unknown".
 	keepToken = 7 * 24 * time.Hour
 )
+
+var tokenKinds = []v1.TokenKind{
+	v1.TokenKind_TOKEN_KIND_AGENT,
+	v1.TokenKind_TOKEN_KIND_MEMBER,
+	v1.TokenKind_TOKEN_KIND_VIEWER,
+	v1.TokenKind_TOKEN_KIND_BALANCER,
+	v1.TokenKind_TOKEN_KIND_VERIFIER,
+	v1.TokenKind_TOKEN_KIND_BACKUP,
+}
 
 // TokenID returns the id of the join token whose secret has the given hash.
 func TokenID(secretHash []byte) string {
@@ -67,7 +77,7 @@ func (d *draft) createToken(c *storev1.CreateToken) *storev1.Result {
 	switch {
 	case len(hash) != 32:
 		return invalid(errors.New("the hash of the token's secret must have 32 bytes"))
-	case kind != v1.TokenKind_TOKEN_KIND_AGENT && kind != v1.TokenKind_TOKEN_KIND_MEMBER && !IsForHost(kind):
+	case !slices.Contains(tokenKinds, kind):
 		return invalid(errors.New("a join token must be for agents, members or viewers"))
 	case asked.GetUses() == 0 || asked.GetUses() > maxTokenUses:
 		return invalid(errors.New("a join token can be used 1 to 10000 times"))

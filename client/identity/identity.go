@@ -30,6 +30,8 @@ const (
 	Operator Role = "operator"
 	// Admin is a user who may do everything that users can.
 	Admin Role = "admin"
+	// Backup is a user who may only save backups.
+	Backup Role = "backup"
 )
 
 // ErrInvalid means that something is not an identity.
@@ -45,14 +47,14 @@ type Identity struct {
 }
 
 // Roles lists the roles, for messages and completion.
-func Roles() []Role { return append([]Role{Member, Agent}, UserRoles()...) }
+func Roles() []Role { return slices.Concat([]Role{Member, Agent}, UserRoles(), []Role{Backup}) }
 
-// UserRoles lists the roles of people and scripts. Each one may do what the one before
-// it may, and more.
+// UserRoles lists the roles of people and scripts, except Backup. Each one may do what the
+// one before it may, and more.
 func UserRoles() []Role { return []Role{Viewer, Operator, Admin} }
 
 // IsUser reports whether the role is for people and scripts.
-func (r Role) IsUser() bool { return slices.Contains(UserRoles(), r) }
+func (r Role) IsUser() bool { return r == Backup || slices.Contains(UserRoles(), r) }
 
 // ParseRole reads a role's word.
 func ParseRole(word string) (Role, error) {

@@ -26,7 +26,7 @@ func (i Identity) Party() string {
 // makes one, since the writes that it has lost may have revoked any of them. It does not cover hosts.
 const AllUsers = "user/*"
 
-// HostPrefix begins the name of a viewer that is the host of a balancer or a verifier.
+// HostPrefix begins the name of a user that has joined with a token, such as the host of a balancer.
 const HostPrefix = "host-"
 
 // rootPrefix begins the name of the admin that root is on a member's host.

@@ -33,6 +33,7 @@ var tokenKinds = map[Role]v1.TokenKind{
 	Viewer:   v1.TokenKind_TOKEN_KIND_VIEWER,
 	Balancer: v1.TokenKind_TOKEN_KIND_BALANCER,
 	Verifier: v1.TokenKind_TOKEN_KIND_VERIFIER,
+	Backup:   v1.TokenKind_TOKEN_KIND_BACKUP,
 }
 
 // TokenKind returns the kind of the tokens for a role. It is unspecified if there are none.

@@ -34,13 +34,17 @@ func confirmBackup(ctx context.Context, sh *shell, link *connect.Link, kind v1.B
 
 // hostHasMember also finds a member that has another address than the one from which this host calls.
 func hostHasMember(ctx context.Context, s *v1.Status) bool {
-	own := thishost.Addresses()
-	isOwn := func(address netip.Addr) bool { return slices.Contains(own, address) }
 	return slices.ContainsFunc(s.GetMembers(), func(m *v1.StatusMember) bool {
-		host, _, _ := net.SplitHostPort(m.GetAddress())
-		addresses, _ := thishost.Resolve(ctx, host) // the member checks the caller's address too
-		return thishost.HasMember(s.GetClusterId(), m.GetAddress()) || slices.ContainsFunc(addresses, isOwn)
+		return thishost.HasMember(s.GetClusterId(), m.GetAddress()) || isThisHost(ctx, m.GetAddress())
 	})
+}
+
+// isThisHost reports whether an address with a port leads to this host.
+func isThisHost(ctx context.Context, address string) bool {
+	own := thishost.Addresses()
+	host, _, _ := net.SplitHostPort(address)
+	addresses, _ := thishost.Resolve(ctx, host) // the member checks the caller's address too
+	return slices.ContainsFunc(addresses, func(ip netip.Addr) bool { return slices.Contains(own, ip) })
 }
 
 // noteUncounted says why `roster doctor` does not count a saved file as a backup. err comes from confirmBackup.

@@ -7,8 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"roster/client"
+	"roster/client/identity"
 	"roster/cmd/internal/connect"
 	"roster/cmd/internal/terminal"
 	"roster/internal/explain"
@@ -26,7 +29,41 @@ const (
 	backupEnvFile = "/etc/roster/backup.env"
 )
 
-const fixOtherHost = "\n  fix: run the command on a host without a member. `roster user create backup --role admin` writes a certificate for it"
+const fixOtherHost = "\n  fix: run the command on a host without a member. `roster token create backup` prints a token for it"
+
+const withoutUnit = "run `roster member snapshot save --keep 7 FOLDER` each night yourself"
+
+var errLostWithMember = fmt.Errorf("%w, and would lose the backup together with it%s", errOnMember, fixOtherHost)
+
+// backupFiles has the certificate that a token gives to the unit.
+const backupFiles viewerUnit = "backup"
+
+// join gets the unit's certificate, and lets this command call with it.
+func (s *snapshotSaver) join(ctx context.Context, argument string) error {
+	if err := backupUnit.checkHost(ctx, withoutUnit); err != nil {
+		return err
+	}
+	token, err := s.sh.parseToken(ctx, argument, identity.Backup)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(token.Members, func(address string) bool { return isThisHost(ctx, address) }) {
+		return errLostWithMember
+	}
+	files := identity.In(backupFiles.userFolder())
+	err = backupFiles.join(ctx, s.sh, token, shortHostName()+"-backup")
+	// The operator may repeat the command, for example after a passphrase that was too short.
+	who, _ := files.Identity()
+	isRepeated := client.Reason(err) == reasons.TokenUsedUp && who.Cluster == token.Cluster
+	if err != nil && !isRepeated {
+		return err
+	}
+	if len(s.given.Members) == 0 {
+		s.sh.connect.Members = token.Members
+	}
+	s.sh.connect.Files, s.joined = files, true
+	return nil
+}
 
 // enable saves a snapshot and the recovery file, and starts the timer that saves further snapshots.
 func (s *snapshotSaver) enable(ctx context.Context, link *connect.Link, dir string) error {
@@ -35,9 +72,9 @@ func (s *snapshotSaver) enable(ctx context.Context, link *connect.Link, dir stri
 		return err
 	}
 	if hostHasMember(ctx, response.GetStatus()) {
-		return fmt.Errorf("%w, and would lose the backup together with it%s", errOnMember, fixOtherHost)
+		return errLostWithMember
 	}
-	if err := backupUnit.checkHost(ctx, "run `roster member snapshot save --keep 7 FOLDER` each night yourself"); err != nil {
+	if err := backupUnit.checkHost(ctx, withoutUnit); err != nil {
 		return err
 	}
 	settings, err := s.unitSettings(dir)
@@ -101,7 +138,7 @@ func (s *snapshotSaver) askForRecoveryFile(ctx context.Context, link *connect.Li
 
 // unitSettings returns the content of backupEnvFile. The unit calls the cluster as this command does.
 func (s *snapshotSaver) unitSettings(dir string) (string, error) {
-	flags, err := connectionFlags(s.given)
+	home, flags, err := s.unitConnection()
 	if err != nil {
 		return "", err
 	}
@@ -109,13 +146,22 @@ func (s *snapshotSaver) unitSettings(dir string) (string, error) {
 		return "", err
 	}
 	flags = append(flags, fmt.Sprint("--keep=", s.keep), dir)
-	home, _ := os.UserConfigDir() // without one, only the host's contexts exist
 	for _, word := range append([]string{home}, flags...) {
 		if cannotQuote(word) {
 			return "", fmt.Errorf("%q cannot stand in %s\n  fix: choose a name without quotes, \\ and $", word, backupEnvFile)
 		}
 	}
 	return fmt.Sprintf("XDG_CONFIG_HOME=\"%s\"\nROSTER_BACKUP_FLAGS=\"'%s'\"\n", home, strings.Join(flags, "' '")), nil
+}
+
+// unitConnection returns the folder with the unit's contexts, and the flags that select its certificate.
+func (s *snapshotSaver) unitConnection() (home string, flags []string, err error) {
+	if s.joined {
+		return filepath.Dir(backupFiles.userFolder()), nil, nil
+	}
+	home, _ = os.UserConfigDir() // without one, only the host's contexts exist
+	flags, err = connectionFlags(s.given)
+	return home, flags, err
 }
 
 // connectionFlags returns flags that select the same cluster and certificate in another process.

@@ -43,7 +43,11 @@ FLAGS are flags of "roster endpoint render". The command saves them in ` + rende
 		Example: "  roster endpoint enable haproxy - -- --https-cert /etc/haproxy/site.pem",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r, flags, err := enableFlags(sh, args[0], args[2:])
+			own := args[2:]
+			if shared != "" {
+				own = append(own, "--shared-address", shared)
+			}
+			r, flags, err := enableFlags(sh, args[0], own)
 			if err != nil {
 				return err
 			}

@@ -113,6 +113,7 @@ docs/operate/traffic.md.`,
 	f.StringVar(&r.keeper.Target.Reload, "reload", "", "`command` to run after the file has changed")
 	f.BoolVar(&r.watch, "watch", false, "keep the file current")
 	f.StringVar(&r.reporter.Name, "name", "", "with --watch, report to the members under this `name`, so that \"roster status\" warns if the file is out of date")
+	f.StringVar(&r.reporter.SharedAddress, "shared-address", "", "with --name, tell \"roster doctor\" the IP `address` that this balancer shares with others")
 	addStaleFlag(cmd, &r.stale)
 	must(cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp)))
 	return r, cmd
@@ -178,6 +179,11 @@ func (r *renderer) validateBalancer(fault func(is bool, format string, a ...any)
 	fault(r.options.Socket != "" && !isPlainPath(r.options.Socket), "--socket %q cannot stand in a config; fix: give an absolute path without spaces or quotes", r.options.Socket)
 	fault(r.options.Fragment && r.name != "haproxy", "--fragment is for --format haproxy; fix: remove it")
 	fault(r.options.ACMEHTTP && r.name != "haproxy", "--acme-http is for --format haproxy; fix: remove it")
+	if shared := r.reporter.SharedAddress; shared != "" {
+		ip, err := netip.ParseAddr(shared)
+		fault(err != nil || ip.Zone() != "", "--shared-address %s is not an IP address; fix: write one without a port or a prefix length, such as 10.0.0.7", shared)
+		r.reporter.SharedAddress = ip.Unmap().String()
+	}
 	fault(r.reporter.Name != "" && identity.ValidateName(r.reporter.Name) != nil, "--name %q is not a name; fix: use letters, digits and -", r.reporter.Name)
 }
 

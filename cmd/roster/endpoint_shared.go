@@ -19,8 +19,8 @@ func planSharedAddress(ctx context.Context, sh *shell, program, text string, bin
 		return "", nil
 	}
 	address, err := netip.ParseAddr(text)
-	if err != nil || address.Zone() != "" {
-		return "", exit.Usagef("--shared-address %s is not an IP address\n  fix: write one without a port or a prefix length, such as 10.0.0.7", text)
+	if err != nil {
+		return "", err
 	}
 	address = address.Unmap()
 	if !listensAt(bind, address) {

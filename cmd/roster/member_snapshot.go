@@ -60,24 +60,31 @@ type snapshotSaver struct {
 	keep                    int
 	// given has the global flags, before a context has filled in the missing ones.
 	given connect.Flags
+	// joined means that the command calls with the certificate that a token gave to the unit.
+	joined bool
 }
 
 func newSnapshotSave(sh *shell) *cobra.Command {
 	s := &snapshotSaver{sh: sh}
 	cmd := &cobra.Command{
-		Use:   "save FILE | --nightly FOLDER",
+		Use:   "save FILE | --nightly FOLDER [TOKEN]",
 		Short: "Save a backup of the cluster's state, once or each night",
 		Long: `Save a backup of the cluster's state to a file: nodes, topologies, freezes and events. The
 file contains no mail. It has the key of the cluster's authority only in encrypted form. If the
 command fails, it writes no file.
 
 For production, run the command with --nightly, as root on a host without a member. It saves a
-snapshot in FOLDER, and starts a systemd timer that saves one each night with your certificate.
-If no such host has saved the recovery file yet, it also writes that to the current folder. It
-asks you for the file's passphrase, or reads it from the variable ROSTER_PASSPHRASE.`,
-		Example: `  roster member snapshot save --nightly /var/backups/roster
+snapshot in FOLDER, and starts a systemd timer that saves one each night. If no such host has
+saved the recovery file yet, it also writes that to the current folder. It asks you for the
+file's passphrase, or reads it from the variable ROSTER_PASSPHRASE.
+
+With a TOKEN of "roster token create backup", the host gets a certificate that is only for
+backups. Without one, the timer uses your certificate.
+
+` + tokenHelp,
+		Example: `  roster member snapshot save --nightly /var/backups/roster -
   roster member snapshot save roster-$(date +%F).snapshot`,
-		Args: arguments(1, 1),
+		Args: arguments(1, 2),
 	}
 	cmd.Flags().BoolVar(&s.stale, "stale", false, "accept a state that may be out of date; this also works without a leader")
 	cmd.Flags().BoolVar(&s.replace, "replace", false, "overwrite an existing file")
@@ -85,12 +92,10 @@ asks you for the file's passphrase, or reads it from the variable ROSTER_PASSPHR
 	cmd.Flags().IntVar(&s.keep, "keep", nightly.Keep, "save in a folder, under the date of the last night, and keep this `number` of such files")
 	exclude(cmd, "nightly", "stale")
 	checkFirst(cmd, func() error { s.given = sh.connect; return nil })
-	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) (err error) {
+	save := sh.withLink(func(ctx context.Context, link *connect.Link, args []string) (err error) {
 		path := args[0]
 		var summary *storev1.SnapshotSummary
 		switch {
-		case s.keep < 1:
-			return exit.Usagef("--keep is %d\n  fix: keep at least 1", s.keep)
 		case s.nightly:
 			return s.enable(ctx, link, path)
 		case cmd.Flags().Changed("keep"):
@@ -109,6 +114,21 @@ asks you for the file's passphrase, or reads it from the variable ROSTER_PASSPHR
 		}
 		return err
 	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		hasToken := len(args) == 2
+		switch {
+		case s.keep < 1:
+			return exit.Usagef("--keep is %d\n  fix: keep at least 1", s.keep)
+		case hasToken && !s.nightly:
+			return exit.Usagef("only --nightly takes a token\n  fix: name one file, or add --nightly")
+		case hasToken:
+			if err := s.join(cmd.Context(), args[1]); err != nil {
+				return err
+			}
+		}
+		return save(cmd, args)
+	}
+	return cmd
 }
 
 // saveInFolder saves the snapshot of the last night, and then deletes the oldest ones.

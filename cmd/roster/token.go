@@ -30,7 +30,7 @@ func newTokenCreate(sh *shell) *cobra.Command {
 	var lasts time.Duration
 	var uses uint32
 	cmd := &cobra.Command{
-		Use:   "create agent|member|balancer|verifier|viewer",
+		Use:   "create agent|member|balancer|verifier|viewer|backup",
 		Short: "Create a join token",
 		Long: `Create a join token and print it. You cannot print it again later, because the cluster stores
 only its hash. Give the token to one of these commands on the new host:
@@ -39,18 +39,21 @@ only its hash. Give the token to one of these commands on the new host:
     member    "roster join", on the host of a new member
     balancer  "roster endpoint enable"; the nodes then let that host name any client's address
     verifier  "roster verify enable"; Stalwart then does not ban that host
-    viewer    either of the last two commands, for a host that the nodes must not trust`,
+    viewer    either of the last two commands, for a host that the nodes must not trust
+    backup    "roster member snapshot save --nightly", on a host without a member`,
 		Example: `  roster token create agent --uses 20 --expires 24h
   roster token create member`,
-		Args:      arguments(1, 1),
-		ValidArgs: []string{string(identity.Agent), string(identity.Member), string(identity.Balancer), string(identity.Verifier), string(identity.Viewer)},
+		Args: arguments(1, 1),
+		ValidArgs: []string{
+			string(identity.Agent), string(identity.Member), string(identity.Balancer), string(identity.Verifier), string(identity.Viewer), string(identity.Backup),
+		},
 	}
 	cmd.Flags().Uint32Var(&uses, "uses", 1, "`number` of times that the token can be used")
 	cmd.Flags().DurationVar(&lasts, "expires", tokenLifetime, "how long the token can be used: a `duration` such as 24h")
 	return sh.linkCommand(cmd, func(ctx context.Context, link *connect.Link, args []string) error {
 		role := identity.Role(args[0])
 		if role.TokenKind() == v1.TokenKind_TOKEN_KIND_UNSPECIFIED {
-			return exit.Usagef("a token is for an agent, a member, a balancer, a verifier or a viewer, not for %q", args[0])
+			return exit.Usagef("a token is for an agent, a member, a balancer, a verifier, a viewer or a backup, not for %q", args[0])
 		}
 		if lasts <= 0 {
 			return exit.Usagef("--expires must be a duration such as 24h")
@@ -96,7 +99,9 @@ func tokenCommand(role identity.Role) string {
 	case identity.Member:
 		return "roster join - --start"
 	case identity.Verifier:
-		return "roster verify enable - -- --user ADDRESS --password-file FILE"
+		return "roster verify enable - -- --user ADDRESS --via HOST"
+	case identity.Backup:
+		return "roster member snapshot save --nightly /var/backups/roster -"
 	}
 	return "roster endpoint enable haproxy -"
 }

@@ -148,21 +148,24 @@ func exportLines(members []string, own identity.Files) string {
 	return text + fmt.Sprintf(`export ROSTER_CA="$PWD/%s" ROSTER_CERT="$PWD/%s" ROSTER_KEY="$PWD/%s"`+"\n", own.CA, own.Cert, own.Key)
 }
 
-var withArticle = map[identity.Role]string{identity.Viewer: "a viewer", identity.Operator: "an operator", identity.Admin: "an admin"}
+var withArticle = map[identity.Role]string{
+	identity.Viewer: "a viewer", identity.Operator: "an operator", identity.Admin: "an admin", identity.Backup: "a user for backups",
+}
 
 // rolesHelp is the part of the help text that explains the roles.
 const rolesHelp = `The role says what the user may do:
 
     viewer    read everything; enough for Prometheus
     operator  also do the daily work, such as drains, freezes and approvals
-    admin     also change the topology and the members, and save snapshots`
+    admin     also change the topology and the members, and save snapshots
+    backup    only read status, and save snapshots and the first recovery file`
 
 // userRole is the flag --role of commands that issue a user's certificate.
 type userRole struct{ word string }
 
 func (r *userRole) addTo(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&r.word, "role", "", "`role` of the user: viewer, operator or admin")
-	offer(cmd, "role", string(identity.Viewer), string(identity.Operator), string(identity.Admin))
+	cmd.Flags().StringVar(&r.word, "role", "", "`role` of the user: viewer, operator, admin or backup")
+	offer(cmd, "role", string(identity.Viewer), string(identity.Operator), string(identity.Admin), string(identity.Backup))
 }
 
 func (r *userRole) get() (identity.Role, error) {

@@ -103,7 +103,7 @@ func TestOneCommandOfTheManualStartsAVerifierUnderItsUnit(t *testing.T) {
 	p.Must(p.deliveringVerifiers(0))
 	p.awaitVerifiersKnown(0)
 
-	fill := strings.NewReplacer("ADDRESS", probe, "FILE", "probe.password --name office --tls-ca root.pem")
+	fill := strings.NewReplacer("ADDRESS", probe, "--via HOST", "--password-file probe.password --name office --tls-ca root.pem")
 	commandFor := func(cause string) (command string) {
 		cluster.Until(t, platform.Bound, "the item has the cause "+cause, func() (err error) { command, err = p.verifierItem(cause); return err })
 		return "cd /etc/roster; " + fill.Replace(command)

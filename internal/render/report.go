@@ -32,6 +32,8 @@ const (
 type Reporter struct {
 	// Name is the balancer's name. Without one, nothing is reported.
 	Name string
+	// SharedAddress is the address that the balancer shares with others. It may be empty.
+	SharedAddress string
 
 	// last is the last report that the members have taken. It was made at worded, and last repeated at sent.
 	last         *v1.ReportRendererRequest
@@ -77,6 +79,7 @@ func (r *Reporter) Report(ctx context.Context, conn grpc.ClientConnInterface, se
 func (r *Reporter) requestFor(seen Seen) *v1.ReportRendererRequest {
 	request := &v1.ReportRendererRequest{
 		Name: r.Name, Unusable: seen.Unusable, Disabled: seen.Disabled, Ports: seen.Ports, Risks: r.last.GetRisks(), Addresses: r.last.GetAddresses(),
+		SharedAddress: r.SharedAddress,
 	}
 	if seen.File.Text != nil { // otherwise the balancer still runs the last file
 		request.Risks = storable(seen.File.Risks)

@@ -22,6 +22,7 @@ const (
 	SenderDomainsUnset  = "SENDER_DOMAINS_UNSET"
 	BalancerMissing     = "BALANCER_MISSING"
 	BalancerAlone       = "BALANCER_ALONE"
+	BalancersApart      = "BALANCERS_APART"
 	VerifierMissing     = "VERIFIER_MISSING"
 	NoMailVerified      = "NO_MAIL_VERIFIED"
 	PublicUntested      = "PUBLIC_ADDRESS_UNTESTED"
@@ -60,6 +61,7 @@ var doctorTexts = map[string]string{
 	SenderDomainsUnset:  "smtp-outbound has no `domains`, so Roster does not test SPF",
 	BalancerMissing:     `no working balancer and no DNS follows Roster, so clients do not find the node that takes over`,
 	BalancerAlone:       `{{.name}} is the only balancer that works`,
+	BalancersApart:      `Roster knows no address that two of the balancers {{list .names}} share, so clients may not reach the one that takes over`,
 	VerifierMissing:     `no verifier tests mail`,
 	NoMailVerified:      `no verifier has passed its last test with a message that arrived`,
 	PublicUntested:      `no verifier has passed a test through a balancer or a public address`,
@@ -73,7 +75,7 @@ var doctorTexts = map[string]string{
 	ItemStep: "{{if eq .step \"join\"}}create a token, and give it to `roster join` on a further host" +
 		`{{else if eq .step "profile"}}on each of these hosts in turn, with the longest round trip between members` +
 		`{{else if eq .step "nightly"}}repair the member or its disk, and let it try again` +
-		`{{else if eq .step "backup"}}as root on a host without a member, with the certificate of an admin` +
+		"{{else if eq .step \"backup\"}}as root on a host without a member, with a token of `roster token create backup`" +
 		`{{else if eq .step "database"}}on the database's host` +
 		`{{else if eq .step "agent"}}on each of these nodes, repair what this command names` +
 		`{{else if eq .step "survive"}}make the changes that this command suggests` +
@@ -81,10 +83,11 @@ var doctorTexts = map[string]string{
 		"{{else if eq .step \"domains\"}}give smtp-outbound your `domains` in the topology's file, and apply it" +
 		"{{else if eq .step \"balancer\"}}on a balancer's host, with a token of `roster token create balancer`" +
 		"{{else if eq .step \"verifier\"}}on a host that is not a node, with a token of `roster token create verifier`" +
+		`{{else if eq .step "share"}}on each balancer, with a token, its other flags, and a free address of its network` +
 		`{{else if eq .step "via"}}on the verifier's host, with its other flags` +
 		`{{else}}repair what this command names{{end}}`,
 	NoSuchItem:      "the checklist has no item {{.item}}; fix: `roster doctor` shows the names",
 	ItemNotOpen:     `the item {{.item}} is not open; fix: leave it out`,
-	ItemUnsafe:      "the item {{.item}} is about an unsafe state, so nobody can accept it; fix: repair what `roster doctor` names",
+	ItemUnsafe:      "nobody can accept the item {{.item}}, because it reports unsafe states; fix: repair what `roster doctor` names",
 	ItemNotAccepted: "the item {{.item}} is not accepted; fix: `roster doctor` shows the accepted items",
 }

@@ -70,7 +70,7 @@ func (b *backendServer) ReportRenderer(ctx context.Context, r *v1.ReportRenderer
 	}
 	command := &storev1.ReportRenderer{
 		Name: r.GetName(), Failure: r.GetFailure(), Unusable: r.GetUnusable(), PlainToNodes: r.GetPlainToNodes(), Risks: r.GetRisks(),
-		Addresses: r.GetAddresses(), Ports: r.GetPorts(), Disabled: r.GetDisabled(),
+		Addresses: r.GetAddresses(), Ports: r.GetPorts(), Disabled: r.GetDisabled(), SharedAddress: r.GetSharedAddress(),
 	}
 	b.Machine.State().DropNewerFields(command)
 	result, err := b.Leader.writeOnce(ctx, command)

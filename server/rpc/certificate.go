@@ -90,6 +90,17 @@ func (c *Certificates) ExportAuthority(ctx context.Context, r *v1.ExportAuthorit
 	if c.Signer == nil {
 		return nil, errExternalAuthority
 	}
+	// With the recovery file, a thief of a backup's certificate could do everything.
+	if who := auth.Caller(ctx); who.Role == identity.Backup {
+		state, err := c.read(ctx, false)
+		if err != nil {
+			return nil, err
+		}
+		if state.HasRecoveryFile() {
+			return nil, rpcerror.New(codes.PermissionDenied, rpcerror.WrongRole,
+				"%s may export only the first recovery file; fix: run `roster ca export` as an admin", who)
+		}
+	}
 	if len(r.GetPassphrase()) < authority.ShortestPassphrase {
 		return nil, rpcerror.Invalid("the passphrase has less than %d characters: take a longer one", authority.ShortestPassphrase)
 	}
@@ -110,7 +121,7 @@ func (c *Certificates) CreateUser(ctx context.Context, r *v1.CreateUserRequest) 
 		return nil, rpcerror.Invalid("%s", err)
 	}
 	if !who.Role.IsUser() {
-		return nil, rpcerror.Invalid("role %s is not for users: choose viewer, operator or admin", who.Role)
+		return nil, rpcerror.Invalid("role %s is not for users: choose viewer, operator, admin or backup", who.Role)
 	}
 	if member, isRoot := who.RootsMember(); isRoot {
 		return nil, rpcerror.Invalid("the name %s is for root on the host of a member %s: choose another", who.Name, member)

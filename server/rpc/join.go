@@ -77,6 +77,8 @@ func joinRequest(cluster string, r *v1.JoinRequest) (authority.Request, error) {
 	case fsm.IsForHost(r.GetKind()):
 		// The prefix keeps a host from taking a person's name, and with it the revocations.
 		request.Identity.Role, request.Identity.Name = identity.Viewer, identity.HostPrefix+r.GetName()
+	case r.GetKind() == v1.TokenKind_TOKEN_KIND_BACKUP:
+		request.Identity.Role, request.Identity.Name = identity.Backup, identity.HostPrefix+r.GetName()
 	}
 	if err := request.Validate(); err != nil {
 		return request, rpcerror.Invalid("%s", err)

@@ -42,6 +42,8 @@ const (
 	TokenKind_TOKEN_KIND_BALANCER TokenKind = 4
 	// As for a balancer, but the nodes only exempt that host from bans.
 	TokenKind_TOKEN_KIND_VERIFIER TokenKind = 5
+	// A host gets a certificate with the role `backup`. From schema 6 on.
+	TokenKind_TOKEN_KIND_BACKUP TokenKind = 6
 )
 
 // Enum value maps for TokenKind.
@@ -53,6 +55,7 @@ var (
 		3: "TOKEN_KIND_VIEWER",
 		4: "TOKEN_KIND_BALANCER",
 		5: "TOKEN_KIND_VERIFIER",
+		6: "TOKEN_KIND_BACKUP",
 	}
 	TokenKind_value = map[string]int32{
 		"TOKEN_KIND_UNSPECIFIED": 0,
@@ -61,6 +64,7 @@ var (
 		"TOKEN_KIND_VIEWER":      3,
 		"TOKEN_KIND_BALANCER":    4,
 		"TOKEN_KIND_VERIFIER":    5,
+		"TOKEN_KIND_BACKUP":      6,
 	}
 )
 
@@ -993,14 +997,15 @@ const file_roster_v1_authority_proto_rawDesc = "" +
 	"\x16RotateAuthorityRequest\x12!\n" +
 	"\fskip_waiting\x18\x01 \x01(\bR\vskipWaiting\"/\n" +
 	"\x17RotateAuthorityResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index*\x9d\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index*\xb4\x01\n" +
 	"\tTokenKind\x12\x1a\n" +
 	"\x16TOKEN_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10TOKEN_KIND_AGENT\x10\x01\x12\x15\n" +
 	"\x11TOKEN_KIND_MEMBER\x10\x02\x12\x15\n" +
 	"\x11TOKEN_KIND_VIEWER\x10\x03\x12\x17\n" +
 	"\x13TOKEN_KIND_BALANCER\x10\x04\x12\x17\n" +
-	"\x13TOKEN_KIND_VERIFIER\x10\x052\xae\x03\n" +
+	"\x13TOKEN_KIND_VERIFIER\x10\x05\x12\x15\n" +
+	"\x11TOKEN_KIND_BACKUP\x10\x062\xae\x03\n" +
 	"\x10AuthorityService\x12L\n" +
 	"\vCreateToken\x12\x1d.roster.v1.CreateTokenRequest\x1a\x1e.roster.v1.CreateTokenResponse\x12N\n" +
 	"\n" +

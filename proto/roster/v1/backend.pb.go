@@ -816,7 +816,10 @@ type Renderer struct {
 	// The ready servers that an operator has disabled in the balancer.
 	Disabled []*UnusableServers `protobuf:"bytes,10,rep,name=disabled,proto3" json:"disabled,omitempty"`
 	// Set while the renderer is silent: the leader's own test of the ports.
-	Tested        PortState `protobuf:"varint,11,opt,name=tested,proto3,enum=roster.v1.PortState" json:"tested,omitempty"`
+	Tested PortState `protobuf:"varint,11,opt,name=tested,proto3,enum=roster.v1.PortState" json:"tested,omitempty"`
+	// The IP address that the balancer shares with others. Empty if it has none,
+	// or if its renderer does not know it.
+	SharedAddress string `protobuf:"bytes,15,opt,name=shared_address,json=sharedAddress,proto3" json:"shared_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -926,6 +929,13 @@ func (x *Renderer) GetTested() PortState {
 		return x.Tested
 	}
 	return PortState_PORT_STATE_UNSPECIFIED
+}
+
+func (x *Renderer) GetSharedAddress() string {
+	if x != nil {
+		return x.SharedAddress
+	}
+	return ""
 }
 
 // BalancerPort is a port at which a balancer offers one backend.
@@ -1269,7 +1279,9 @@ type ReportRendererRequest struct {
 	// At most 256. Members ignore them before schema 6.
 	Ports []*BalancerPort `protobuf:"bytes,7,rep,name=ports,proto3" json:"ports,omitempty"`
 	// With the limits of `unusable`. Members ignore them before schema 6.
-	Disabled      []*UnusableServers `protobuf:"bytes,8,rep,name=disabled,proto3" json:"disabled,omitempty"`
+	Disabled []*UnusableServers `protobuf:"bytes,8,rep,name=disabled,proto3" json:"disabled,omitempty"`
+	// As in Renderer. Members ignore it before schema 6.
+	SharedAddress string `protobuf:"bytes,15,opt,name=shared_address,json=sharedAddress,proto3" json:"shared_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1358,6 +1370,13 @@ func (x *ReportRendererRequest) GetDisabled() []*UnusableServers {
 		return x.Disabled
 	}
 	return nil
+}
+
+func (x *ReportRendererRequest) GetSharedAddress() string {
+	if x != nil {
+		return x.SharedAddress
+	}
+	return ""
 }
 
 // The index of the report.
@@ -1676,7 +1695,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x15WatchBackendsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12,\n" +
-	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xcb\x03\n" +
+	"\atraffic\x18\x03 \x01(\v2\x12.roster.v1.TrafficR\atraffic\"\xf2\x03\n" +
 	"\bRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x12\x14\n" +
@@ -1690,7 +1709,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05ports\x18\t \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
 	"\bdisabled\x18\n" +
 	" \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\x12,\n" +
-	"\x06tested\x18\v \x01(\x0e2\x14.roster.v1.PortStateR\x06tested\"\xb9\x01\n" +
+	"\x06tested\x18\v \x01(\x0e2\x14.roster.v1.PortStateR\x06tested\x12%\n" +
+	"\x0eshared_address\x18\x0f \x01(\tR\rsharedAddress\"\xb9\x01\n" +
 	"\fBalancerPort\x12\x18\n" +
 	"\abackend\x18\x01 \x01(\tR\abackend\x12\x18\n" +
 	"\aservice\x18\x02 \x01(\tR\aservice\x12\x12\n" +
@@ -1715,7 +1735,7 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x0fUnusableServers\x12\x18\n" +
 	"\aservice\x18\x01 \x01(\tR\aservice\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xd7\x02\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"\xfe\x02\n" +
 	"\x15ReportRendererRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
@@ -1724,7 +1744,8 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
 	"\taddresses\x18\x06 \x03(\tR\taddresses\x12-\n" +
 	"\x05ports\x18\a \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
-	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\"e\n" +
+	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\x12%\n" +
+	"\x0eshared_address\x18\x0f \x01(\tR\rsharedAddress\"e\n" +
 	"\x16ReportRendererResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x125\n" +
 	"\binterval\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\binterval\"D\n" +

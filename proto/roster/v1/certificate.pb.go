@@ -415,7 +415,7 @@ func (x *RenewCertificateResponse) GetCertificate() *Certificate {
 type CreateUserRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// `viewer`, `operator` or `admin`.
+	// `viewer`, `operator`, `admin` or `backup`.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// The public key, in PKIX form.
 	PublicKey     []byte `protobuf:"bytes,3,opt,name=public_key,json=publicKey,proto3" json:"public_key,omitempty"`

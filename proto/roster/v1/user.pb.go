@@ -28,7 +28,8 @@ const (
 type User struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// `viewer`, `operator` or `admin`. A name with two roles has two entries.
+	// `viewer`, `operator`, `admin` or `backup`. A name with two roles has two
+	// entries.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// When `roster user create` last ran for this user, and who ran it. Null and
 	// empty if no event says so.

@@ -67,7 +67,7 @@ func backup(in Input) *v1.ChecklistItem {
 		causes = append(causes, reasons.New(reasons.RecoveryFileMissing, "outdated", reasons.Flag(recovery != nil)))
 	}
 	if len(causes) > 0 {
-		return openIf(run("backup", "roster member snapshot save --nightly /var/backups/roster"), causes...)
+		return openIf(run("backup", "roster member snapshot save --nightly /var/backups/roster -"), causes...)
 	}
 	return isClosed(reasons.New(reasons.BackupSaved, where...))
 }

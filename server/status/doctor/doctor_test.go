@@ -53,12 +53,18 @@ func newSite(t *testing.T) *site {
 		s.report(i, &v1.StoreTimeouts{Postgresql: true})
 	}
 	s.Apply(fmt.Sprintf(topologyFile, "example.org"))
+	s.share("a", "192.0.2.7")
+	s.share("b", "192.0.2.7")
 	s.verify(&v1.VerifyResult{Via: "a"})
 	s.do(&storev1.NoteBackup{Kind: snapshotFile, Address: "192.0.2.9"})
 	return s
 }
 
 func (s *site) do(command proto.Message) { s.Must(fsm.Command(command)) }
+
+func (s *site) share(balancer, address string) {
+	s.do(&storev1.ReportRenderer{Name: balancer, SharedAddress: address, Ports: []*v1.BalancerPort{{Service: "imap", Port: 143}}})
+}
 
 func (s *site) memberID(i int) string {
 	return slice.Find(s.Machine.State().Members(), (*v1.Member).GetName, fmt.Sprint("m", i)).GetId()
@@ -162,11 +168,14 @@ func TestEachLackOpensOnlyItsOwnItem(t *testing.T) {
 		"an untested spare": {func(s *site) {
 			s.status.Spares = []*v1.Spare{{Node: "n3", Services: []*v1.ServiceHealth{{Service: "imap"}}}}
 		}, "spares", reasons.SparesUntested},
-		"no domains":       {func(s *site) { s.Apply(fmt.Sprintf(topologyFile, "")) }, "senders", reasons.SenderDomainsUnset},
-		"no balancer":      {func(s *site) { s.status.Balancers = nil }, "balancer", reasons.BalancerMissing},
-		"unknown balancer": {func(s *site) { s.status.Balancers[0].State = 0 }, "second-balancer", reasons.BalancerAlone},
-		"no verifier":      {func(s *site) { s.status.Verifiers = nil }, "verifier", reasons.VerifierMissing},
-		"a failed test":    {func(s *site) { s.status.Verifiers[0].Failed = 1 }, "verifier", reasons.NoMailVerified},
+		"no domains":                  {func(s *site) { s.Apply(fmt.Sprintf(topologyFile, "")) }, "senders", reasons.SenderDomainsUnset},
+		"no balancer":                 {func(s *site) { s.status.Balancers = nil }, "balancer", reasons.BalancerMissing},
+		"unknown balancer":            {func(s *site) { s.status.Balancers[0].State = 0 }, "second-balancer", reasons.BalancerAlone},
+		"no shared address":           {func(s *site) { s.share("a", ""); s.share("b", "") }, "second-balancer", reasons.BalancersApart},
+		"two addresses":               {func(s *site) { s.share("b", "192.0.2.8") }, "second-balancer", reasons.BalancersApart},
+		"shared with a dead balancer": {func(s *site) { s.share("b", ""); s.share("c", "192.0.2.7") }, "second-balancer", reasons.BalancersApart},
+		"no verifier":                 {func(s *site) { s.status.Verifiers = nil }, "verifier", reasons.VerifierMissing},
+		"a failed test":               {func(s *site) { s.status.Verifiers[0].Failed = 1 }, "verifier", reasons.NoMailVerified},
 		"only nodes tested": {func(s *site) {
 			s.do(&storev1.ForgetVerifier{Name: "office"})
 			s.verify(&v1.VerifyResult{Node: "n1"})

@@ -19,15 +19,32 @@ func balancer(in Input) *v1.ChecklistItem {
 	return openIf(run("balancer", enableBalancer), reasons.New(reasons.BalancerMissing))
 }
 
-// secondBalancer is open if clients depend on one balancer.
+// secondBalancer is open if clients depend on one balancer. Roster cannot see how clients find balancers
+// without a shared address, so an operator must accept that.
 func secondBalancer(in Input) *v1.ChecklistItem {
-	switch working := in.workingBalancers(); len(working) {
-	case 0:
+	names := slice.Map(in.workingBalancers(), (*v1.Balancer).GetName)
+	if len(names) == 0 {
 		return doesNotApply()
-	case 1:
-		return openIf(run("balancer", enableBalancer), reasons.New(reasons.BalancerAlone, "name", working[0].GetName()))
 	}
-	return isClosed(nil)
+	var shared []string
+	for _, r := range in.State.Renderers() {
+		address := r.GetSharedAddress()
+		if address == "" || !slices.Contains(names, r.GetName()) {
+			continue
+		}
+		if slices.Contains(shared, address) {
+			return isClosed(nil)
+		}
+		shared = append(shared, address)
+	}
+	next := run("share", enableBalancer+" --shared-address ADDRESS")
+	if len(shared) > 0 {
+		next = run("balancer", enableBalancer+" --shared-address "+shared[0])
+	}
+	if len(names) == 1 {
+		return openIf(next, reasons.New(reasons.BalancerAlone, "name", names[0]))
+	}
+	return openIf(next, reasons.New(reasons.BalancersApart, "names", reasons.List(names)))
 }
 
 func (in Input) workingBalancers() []*v1.Balancer {
@@ -46,7 +63,7 @@ func (in Input) publishesZone() bool {
 func verifier(in Input) *v1.ChecklistItem {
 	all := in.Status.GetVerifiers()
 	if len(all) == 0 {
-		const enable = "roster verify enable - -- --user ADDRESS --password-file FILE"
+		const enable = "roster verify enable - -- --user ADDRESS --via HOST"
 		return openIf(run("verifier", enable), reasons.New(reasons.VerifierMissing))
 	}
 	passing := slice.Filter(all, func(v *v1.VerifierStatus) bool { return v.GetOk() && v.GetFailed() == 0 && v.GetDeliveryTime() != nil })
@@ -61,5 +78,5 @@ func verifier(in Input) *v1.ChecklistItem {
 			return isClosed(nil)
 		}
 	}
-	return openIf(run("via", "roster verify enable -- --user ADDRESS --password-file FILE --via HOST"), reasons.New(reasons.PublicUntested))
+	return openIf(run("via", "roster verify enable -- --user ADDRESS --via HOST"), reasons.New(reasons.PublicUntested))
 }

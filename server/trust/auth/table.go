@@ -22,6 +22,10 @@ var (
 	operators = []identity.Role{identity.Operator, identity.Admin}
 	// admins may change the cluster's topology and members, and read its secrets.
 	admins = []identity.Role{identity.Admin}
+	// savers may save a backup.
+	savers = []identity.Role{identity.Admin, identity.Backup}
+	// readersAndSavers is for the few reads that a backup needs.
+	readersAndSavers = slices.Concat(readers, []identity.Role{identity.Backup})
 	// joiners may add a member to the cluster. The caller is an admin, or the new
 	// member itself.
 	joiners = []identity.Role{identity.Admin, identity.Member}
@@ -117,7 +121,7 @@ var table = map[string][]identity.Role{
 	v1.UserGroupService_ExplainUser_FullMethodName:   readers,
 	v1.UserGroupService_ConfirmFenced_FullMethodName: operators,
 
-	v1.ClusterService_GetStatus_FullMethodName:          readers,
+	v1.ClusterService_GetStatus_FullMethodName:          readersAndSavers,
 	v1.ClusterService_GetPastStatus_FullMethodName:      readers,
 	v1.ClusterService_ListMembers_FullMethodName:        readers,
 	v1.ClusterService_JoinMember_FullMethodName:         joiners,
@@ -125,12 +129,12 @@ var table = map[string][]identity.Role{
 	v1.ClusterService_TransferLeadership_FullMethodName: operators,
 	v1.ClusterService_SnapshotMember_FullMethodName:     operators,
 	// A snapshot has the whole state, also the requests of every caller.
-	v1.ClusterService_SaveSnapshot_FullMethodName: admins,
+	v1.ClusterService_SaveSnapshot_FullMethodName: savers,
 
-	v1.DoctorService_GetChecklist_FullMethodName:  readers,
+	v1.DoctorService_GetChecklist_FullMethodName:  readersAndSavers,
 	v1.DoctorService_AcceptItems_FullMethodName:   operators,
 	v1.DoctorService_WithdrawItems_FullMethodName: operators,
-	v1.DoctorService_ConfirmBackup_FullMethodName: admins,
+	v1.DoctorService_ConfirmBackup_FullMethodName: savers,
 
 	v1.EventService_ListEvents_FullMethodName:  readers,
 	v1.EventService_WatchEvents_FullMethodName: readers,
@@ -143,7 +147,7 @@ var table = map[string][]identity.Role{
 	v1.AuthorityService_CreateToken_FullMethodName:     admins,
 	v1.AuthorityService_ListTokens_FullMethodName:      readers,
 	v1.AuthorityService_RevokeToken_FullMethodName:     admins,
-	v1.AuthorityService_GetAuthority_FullMethodName:    readers,
+	v1.AuthorityService_GetAuthority_FullMethodName:    readersAndSavers,
 	v1.AuthorityService_RotateAuthority_FullMethodName: admins,
 
 	// Join is the only method that needs no client certificate.
@@ -152,7 +156,7 @@ var table = map[string][]identity.Role{
 	// Current members may call CreateUser, so that root on a member's host can create an admin
 	// after all admin certificates have expired. That host has the authority's key anyway.
 	v1.CertificateService_CreateUser_FullMethodName:      {identity.Admin, identity.Member},
-	v1.CertificateService_ExportAuthority_FullMethodName: admins,
+	v1.CertificateService_ExportAuthority_FullMethodName: savers,
 
 	peerv1.PeerService_Propose_FullMethodName:     members,
 	peerv1.PeerService_ReadIndex_FullMethodName:   members,

@@ -58,6 +58,9 @@ func joined(args map[string]string) (identity.Role, string) {
 	if fsm.IsForHost(role.TokenKind()) {
 		return identity.Viewer, identity.HostPrefix + args["name"]
 	}
+	if role == identity.Backup {
+		return role, identity.HostPrefix + args["name"]
+	}
 	return role, args["name"]
 }
 

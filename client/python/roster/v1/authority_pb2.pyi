@@ -37,6 +37,9 @@ class _TokenKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     TOKEN_KIND_VERIFIER: _TokenKind.ValueType  # 5
     """As for a balancer, but the nodes only exempt that host from bans."""
 
+    TOKEN_KIND_BACKUP: _TokenKind.ValueType  # 6
+    """A host gets a certificate with the role `backup`. From schema 6 on."""
+
 class TokenKind(_TokenKind, metaclass=_TokenKindEnumTypeWrapper):
     """TokenKind says what a join token is for."""
     pass
@@ -58,6 +61,9 @@ revokes the earlier certificates of the host's name. From schema 6 on.
 
 TOKEN_KIND_VERIFIER: TokenKind.ValueType  # 5
 """As for a balancer, but the nodes only exempt that host from bans."""
+
+TOKEN_KIND_BACKUP: TokenKind.ValueType  # 6
+"""A host gets a certificate with the role `backup`. From schema 6 on."""
 
 global___TokenKind = TokenKind
 

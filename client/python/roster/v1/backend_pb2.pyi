@@ -406,6 +406,7 @@ class Renderer(google.protobuf.message.Message):
     PORTS_FIELD_NUMBER: builtins.int
     DISABLED_FIELD_NUMBER: builtins.int
     TESTED_FIELD_NUMBER: builtins.int
+    SHARED_ADDRESS_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Why the balancer does not run the current file. Empty if it does."""
@@ -437,6 +438,11 @@ class Renderer(google.protobuf.message.Message):
     tested: global___PortState.ValueType
     """Set while the renderer is silent: the leader's own test of the ports."""
 
+    shared_address: typing.Text
+    """The IP address that the balancer shares with others. Empty if it has none,
+    or if its renderer does not know it.
+    """
+
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -450,9 +456,10 @@ class Renderer(google.protobuf.message.Message):
         ports: typing.Optional[typing.Iterable[global___BalancerPort]] = ...,
         disabled: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
         tested: global___PortState.ValueType = ...,
+        shared_address: typing.Text = ...,
         ) -> None: ...
     def HasField(self, field_name: typing_extensions.Literal["report_time",b"report_time"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","report_time",b"report_time","risks",b"risks","tested",b"tested","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["actor",b"actor","addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","report_time",b"report_time","risks",b"risks","shared_address",b"shared_address","tested",b"tested","unusable",b"unusable"]) -> None: ...
 global___Renderer = Renderer
 
 class BalancerPort(google.protobuf.message.Message):
@@ -598,6 +605,7 @@ class ReportRendererRequest(google.protobuf.message.Message):
     ADDRESSES_FIELD_NUMBER: builtins.int
     PORTS_FIELD_NUMBER: builtins.int
     DISABLED_FIELD_NUMBER: builtins.int
+    SHARED_ADDRESS_FIELD_NUMBER: builtins.int
     name: typing.Text
     failure: typing.Text
     """Empty, or one line of at most 512 bytes."""
@@ -625,6 +633,9 @@ class ReportRendererRequest(google.protobuf.message.Message):
     def disabled(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UnusableServers]:
         """With the limits of `unusable`. Members ignore them before schema 6."""
         pass
+    shared_address: typing.Text
+    """As in Renderer. Members ignore it before schema 6."""
+
     def __init__(self,
         *,
         name: typing.Text = ...,
@@ -635,8 +646,9 @@ class ReportRendererRequest(google.protobuf.message.Message):
         addresses: typing.Optional[typing.Iterable[typing.Text]] = ...,
         ports: typing.Optional[typing.Iterable[global___BalancerPort]] = ...,
         disabled: typing.Optional[typing.Iterable[global___UnusableServers]] = ...,
+        shared_address: typing.Text = ...,
         ) -> None: ...
-    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","risks",b"risks","unusable",b"unusable"]) -> None: ...
+    def ClearField(self, field_name: typing_extensions.Literal["addresses",b"addresses","disabled",b"disabled","failure",b"failure","name",b"name","plain_to_nodes",b"plain_to_nodes","ports",b"ports","risks",b"risks","shared_address",b"shared_address","unusable",b"unusable"]) -> None: ...
 global___ReportRendererRequest = ReportRendererRequest
 
 class ReportRendererResponse(google.protobuf.message.Message):

@@ -170,7 +170,7 @@ class CreateUserRequest(google.protobuf.message.Message):
     PUBLIC_KEY_FIELD_NUMBER: builtins.int
     name: typing.Text
     role: typing.Text
-    """`viewer`, `operator` or `admin`."""
+    """`viewer`, `operator`, `admin` or `backup`."""
 
     public_key: builtins.bytes
     """The public key, in PKIX form."""

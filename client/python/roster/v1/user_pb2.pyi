@@ -23,7 +23,9 @@ class User(google.protobuf.message.Message):
     REVOKE_TIME_FIELD_NUMBER: builtins.int
     name: typing.Text
     role: typing.Text
-    """`viewer`, `operator` or `admin`. A name with two roles has two entries."""
+    """`viewer`, `operator`, `admin` or `backup`. A name with two roles has two
+    entries.
+    """
 
     @property
     def create_time(self) -> google.protobuf.timestamp_pb2.Timestamp:

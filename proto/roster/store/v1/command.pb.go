@@ -1389,6 +1389,7 @@ type ReportRenderer struct {
 	Addresses     []string               `protobuf:"bytes,6,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	Ports         []*v1.BalancerPort     `protobuf:"bytes,7,rep,name=ports,proto3" json:"ports,omitempty"`
 	Disabled      []*v1.UnusableServers  `protobuf:"bytes,8,rep,name=disabled,proto3" json:"disabled,omitempty"`
+	SharedAddress string                 `protobuf:"bytes,15,opt,name=shared_address,json=sharedAddress,proto3" json:"shared_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1477,6 +1478,13 @@ func (x *ReportRenderer) GetDisabled() []*v1.UnusableServers {
 		return x.Disabled
 	}
 	return nil
+}
+
+func (x *ReportRenderer) GetSharedAddress() string {
+	if x != nil {
+		return x.SharedAddress
+	}
+	return ""
 }
 
 // NoteBalancer stores the leader's test of a balancer whose renderer is silent.
@@ -6333,7 +6341,7 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12'\n" +
 	"\x0fhas_secondaries\x18\x02 \x01(\bR\x0ehasSecondaries\"0\n" +
 	"\x10PutHostAddresses\x12\x1c\n" +
-	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xd0\x02\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xf7\x02\n" +
 	"\x0eReportRenderer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\afailure\x18\x02 \x01(\tR\afailure\x126\n" +
@@ -6342,7 +6350,8 @@ const file_roster_store_v1_command_proto_rawDesc = "" +
 	"\x05risks\x18\x05 \x03(\v2\x17.roster.v1.BalancerRiskR\x05risks\x12\x1c\n" +
 	"\taddresses\x18\x06 \x03(\tR\taddresses\x12-\n" +
 	"\x05ports\x18\a \x03(\v2\x17.roster.v1.BalancerPortR\x05ports\x126\n" +
-	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\"\x8d\x01\n" +
+	"\bdisabled\x18\b \x03(\v2\x1a.roster.v1.UnusableServersR\bdisabled\x12%\n" +
+	"\x0eshared_address\x18\x0f \x01(\tR\rsharedAddress\"\x8d\x01\n" +
 	"\fNoteBalancer\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12;\n" +
 	"\vreport_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
