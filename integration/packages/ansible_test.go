@@ -45,13 +45,16 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 	write("agent.yaml", "node: mail-3\ndir: /var/lib/roster/agent\nmode: observe\nzone: copied\n")
 	write("host_vars/mail-3/config.yaml", "roster_agent_config: "+dir+"/agent.yaml")
 	var hosts []*systemd.Host
-	for _, name := range []string{"mail-1", "mail-2", "mail-3"} {
+	for _, name := range []string{"mail-1", "mail-2", "mail-3", "mail-4"} {
 		on := network.Host()
 		h := systemd.Boot(t, on, map[string]string{"/etc/hosts": "127.0.0.1 localhost " + name + "\n"})
 		h.Run("hostname", name)
 		// This script replaces ssh. Its last argument is the command.
 		write(name, "#!/bin/bash\nexec "+h.Command("sh", "-c").String()+` "${@: -1}"`)
-		write("host_vars/"+name+"/host.yaml", fmt.Sprintf("{ansible_ssh_executable: %s/%s, roster_address: %s}", dir, name, on.Address))
+		write("host_vars/"+name+"/host.yaml", fmt.Sprintf("ansible_ssh_executable: %s/%s", dir, name))
+		if name == "mail-2" {
+			write("host_vars/mail-2/member.yaml", "{roster_name: second, roster_address: "+on.Address+"}")
+		}
 		hosts = append(hosts, h)
 	}
 
@@ -74,13 +77,20 @@ func TestTheAnsibleRoleMakesAClusterOnce(t *testing.T) {
 		}
 		return string(out)
 	}
-	page.Examples()[0].Check(t, play(false, "disabled inactive roster-agent"))
+	wrong := exec.Command("sh", "-c", strings.TrimSpace(blocks[1].Text)+" --limit mail-1 -e roster_agent_flags=--mistyped")
+	wrong.Dir = dir
+	if out, err := wrong.CombinedOutput(); err == nil || !strings.Contains(string(out), "unknown flag: --mistyped") {
+		t.Errorf("a join that fails ends with %v:\n%s", err, out)
+	}
+	if first := play(false, "disabled inactive roster-agent"); strings.Count(first, " failed=0 ") != len(hosts) {
+		t.Errorf("the first run ends with:\n%s", first)
+	}
 	play(true, "enabled active root")
 	if again := play(true, "enabled active root"); strings.Count(again, " changed=0 ") != len(hosts) {
 		t.Errorf("the last run changed something:\n%s", again)
 	}
 	await.Within(t, bound, pace, "all have joined", func() error {
 		return hosts[0].Command("sh", "-ec", `test $(roster member list -o json | grep -c '"voter": true') = 3
-			roster node get mail-1; roster node get mail-2; roster node get mail-3 | grep copied`).Run()
+			roster member list | grep second; roster node get mail-4; roster node get mail-1; roster node get mail-2; roster node get mail-3 | grep copied`).Run()
 	})
 }

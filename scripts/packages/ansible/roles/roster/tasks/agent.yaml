@@ -1,25 +1,13 @@
-- name: Copy the agent's config
-  copy: {src: "{{ roster_agent_config }}", dest: /etc/roster/agent.yaml, group: roster-agent, mode: "0640"}
-  when: roster_agent_config | length > 0
-  register: roster_agent_config_copied
-
 - name: Look for the agent's certificate
   stat: {path: /var/lib/roster/agent/certificate.pem}
   register: roster_agent_certificate
 
-- name: Join the cluster
+- name: Join the cluster, and start the agent
+  include_tasks: join.yaml
+  vars:
+    roster_token_kind: agent
+    roster_join: roster agent join - --start {{ roster_agent_flags }}
   when: not roster_agent_certificate.stat.exists
-  block:
-    - name: Create a token
-      command: roster token create agent
-      delegate_to: "{{ roster_first_member }}"
-      register: roster_token
-      no_log: true
-    - name: Use the token
-      command:
-        cmd: roster agent join -
-        stdin: "{{ roster_token.stdout_lines[0] }}"
-      no_log: true
 
 - name: Let the agent act
   when: roster_agent_acts | bool

@@ -1,30 +1,18 @@
-- name: Make the cluster
-  command:
-    cmd: >-
-      roster init --data /var/lib/roster/member --cluster {{ roster_cluster }} --name {{ inventory_hostname }}
-      --address {{ roster_address }}:7401 --raft-address {{ roster_address }}:7400
-    creates: /var/lib/roster/member/raft.db
-  when: inventory_hostname == roster_first_member
-
 - name: Look for the member's data
   stat: {path: /var/lib/roster/member/raft.db}
   register: roster_member_data
 
-- name: Join the cluster
+- name: Make or join the cluster, and start the member and its agent
+  include_tasks: join.yaml
+  vars:
+    roster_is_first: "{{ inventory_hostname == roster_first_member }}"
+    roster_token_kind: "{{ '' if roster_is_first else 'member' }}"
+    roster_join: >-
+      roster {{ 'init --cluster ' ~ roster_cluster if roster_is_first else 'join -' }} --start
+      {% if roster_name %} --name {{ roster_name }} {% endif %}
+      {% if roster_address %} --address {{ roster_address }}:7401 --raft-address {{ roster_address }}:7400 {% endif %}
+      {% if 'roster_agents' in group_names %} --agent {{ roster_agent_flags }} {% endif %}
   when: not roster_member_data.stat.exists
-  block:
-    - name: Create a token
-      command: roster token create member
-      delegate_to: "{{ roster_first_member }}"
-      register: roster_token
-      no_log: true
-    - name: Use the token
-      command:
-        cmd: >-
-          roster join - --data /var/lib/roster/member --name {{ inventory_hostname }}
-          --address {{ roster_address }}:7401 --raft-address {{ roster_address }}:7400
-        stdin: "{{ roster_token.stdout_lines[0] }}"
-      no_log: true
 
 - name: Start the member
   systemd: {name: roster-server, enabled: true, state: started}
