@@ -48,6 +48,7 @@ is then not empty, but it changes only these tasks.`,
 	cmd.Flags().BoolVar(&replace, "replace", false, "overwrite an existing file")
 	cmd.Flags().BoolVar(&detailed, "detailed-exitcode", false, "exit with 2 if the plan is not empty")
 	cmd.Flags().BoolVar(&with.Tasks, "tasks", false, "add pools for Stalwart's background tasks: housekeeping, indexing and push")
+	cmd.Flags().StringSliceVar(&with.Domains, "domain", nil, "`domain` of your senders; Roster then tests SPF for each node with smtp-outbound")
 	cmd.Flags().DurationVar(&with.DrainIdle, "drain-idle", 0, "let a drain end sessions of imap, jmap and managesieve that were idle for this `duration`")
 	cmd.Flags().BoolVar(&with.RebalanceSessions, "rebalance-sessions", false,
 		"let Roster end idle sessions of imap and managesieve on busy nodes, so that their clients move to other nodes; --drain-idle then has the default 30s")

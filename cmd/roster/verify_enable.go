@@ -35,15 +35,28 @@ The command does these steps:
 
 FLAGS are flags of "roster verify". The default of --name is the host's name. The command saves
 the flags in ` + verifyUnit.envFile() + `. To change them later, run the command again without a
-token.`,
-		Example: "  roster verify enable - -- --user probe@example.org --password-file probe.password",
+token.
+
+Without --password-file, the command asks for the account's password, or reads it from
+` + verifyPasswordVariable + `. It saves the password in ` + verifyPasswordFile + `.`,
+		Example: "  roster verify enable - -- --user probe@example.org --via mail.example.org",
 		Args:    cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			tokens := cmd.ArgsLenAtDash()
 			if tokens != 0 && tokens != 1 {
 				return exit.Usagef("the flags of `roster verify` follow after --\n  fix: roster verify enable - -- --user ADDRESS --password-file FILE")
 			}
-			flags, err := readVerifierFlags(sh, args[tokens:])
+			var made newFiles
+			defer func() {
+				if err != nil {
+					made.remove() // the password may be wrong
+				}
+			}()
+			given, err := withPasswordFile(cmd.Context(), sh, args[tokens:], &made)
+			if err != nil {
+				return err
+			}
+			flags, err := readVerifierFlags(sh, given)
 			if err != nil {
 				return err
 			}

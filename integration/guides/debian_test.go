@@ -47,7 +47,7 @@ func prepare(t *testing.T) string {
 			}
 		}
 	}
-	run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only", "--no-install-recommends"}, strings.Fields("haproxy "+operatorsTools)...)...)
+	run(append([]string{"chroot", root, "apt-get", "install", "--yes", "--download-only", "--no-install-recommends"}, strings.Fields("haproxy dovecot-lmtpd "+operatorsTools)...)...)
 	run("chroot", root, "sh", "-ec", `cd /root
 		ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519
 		cp .ssh/id_ed25519.pub .ssh/authorized_keys

@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"roster/integration/rig/await"
+	"roster/integration/rig/manual"
 	"roster/proto/reasons"
 )
 
 // doctoring opens each item of the checklist, and closes it with the printed command. The guide of Stalwart does
-// that for the item postgresql, and package platform for the item verifier.
+// that for the item postgresql, and the guide for shared files for the item verifier.
 func doctoring() guide {
 	return guide{hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "lb", "lb-b"}}.and(installPackage,
 		step{page: postfix, section: "Install", then: func(s *site) {
@@ -106,21 +107,30 @@ const mxTopology = `{name: live, pools: [{name: mx, services: [smtp-inbound, smt
 
 func (s *site) closeItemsOfNodes() {
 	s.sh("mail-1", "roster token create agent --uses 4", "")
-	for _, node := range s.nodes {
-		s.sh(node, "ROSTER_TOKEN="+s.tokens["agent"]+" roster agent join - --start --act --yes --storage local --host "+address(node)+
-			" --balancer "+address("lb")+" --balancer "+address("lb-b")+"\n", "")
+	join := func(node string) string {
+		return "ROSTER_TOKEN=" + s.tokens["agent"] + " roster agent join - --yes --storage local --host " + address(node) +
+			" --balancer " + address("lb") + " --balancer " + address("lb-b")
+	}
+	for _, node := range s.nodes[:3] {
+		s.sh(node, join(node)+" --start --act\n", "")
 		s.serve(node, 2)
 	}
 	s.closes("survive", reasons.TopologyMissing, onFirst, "apply", "apply --yes")
 	s.closes("nodes", reasons.NodesUnmanaged, onFirst)
 
 	const apply = " --yes --allow-stop --wait"
-	s.sh("mail-1", "cat >mail.yaml; roster topology apply -f mail.yaml"+apply, fmt.Sprintf(mxTopology, 4, 4, ""))
+	s.sh("mail-1", "cat >mail.yaml; roster topology apply -f mail.yaml"+apply, fmt.Sprintf(mxTopology, 3, 3, ""))
 	s.sh("mail-1", s.awaitItem("survive", "open", reasons.NodeLossHarms).Command+"\n", "")
 	s.sh("mail-1", "cat >mail.yaml", fmt.Sprintf(mxTopology, 3, 2, "example.org"))
 	s.closes("senders", reasons.SenderDomainsUnset, onFirst, "FILE", "mail.yaml"+apply)
 	s.awaitItem("survive", "closed", "")
-	s.awaitItem("spares", "closed", "")
+
+	// The agent of this spare has never seen its Postfix run.
+	s.sh("mail-4", join("mail-4")+"\n", "")
+	s.sh("mail-4", `systemctl stop postfix postfix@-; sed -i -E 's/^( *)- preset: postfix/&\n\1  keep_running: false/' /etc/roster/agent.yaml
+		grep keep_running /etc/roster/agent.yaml; roster agent enable --act`, "")
+	s.closes("nodes", reasons.NodesUnmanaged, onFirst)
+	s.closes("spares", reasons.SparesUntested, onFirst)
 
 	s.sh("mail-4", "systemctl stop roster-agent", "")
 	fix := regexp.MustCompile("`(systemctl [^`]+)`").FindStringSubmatch(s.awaitItem("status", "open", reasons.NodeDown).Fix.Text)
@@ -133,26 +143,32 @@ func (s *site) closeItemsOfNodes() {
 }
 
 func (s *site) closeItemsOfBalancers() {
-	for i, name := range []string{"balancer", "second-balancer"} {
-		s.sh(s.balancers[i], "apt install --no-install-recommends ./roster.deb haproxy", "")
-		s.sh("mail-1", "roster token create viewer", "")
-		s.closes(name, "", s.balancers[i:i+1], "roster ", "ROSTER_TOKEN="+s.tokens["viewer"]+" roster ")
+	withNewToken := func() []string {
+		s.sh("mail-1", "roster token create balancer --uses 2", "")
+		return []string{"roster ", "ROSTER_TOKEN=" + s.tokens["balancer"] + " roster ", "ADDRESS", sharedAddress}
 	}
+	for _, host := range s.balancers {
+		s.sh(host, "apt install ./roster.deb haproxy keepalived", "")
+	}
+	alone := s.awaitItem("balancer", "open", reasons.BalancerMissing).Command
+	s.closes("balancer", "", []string{"lb"}, withNewToken()...)
+	s.awaitItem("second-balancer", "open", reasons.BalancerAlone)
+	s.sh("lb-b", manual.WithTokens(alone, s.tokens)+"\n", "")
+	s.closes("second-balancer", reasons.BalancersApart, s.balancers, withNewToken()...)
 }
 
 func (s *site) closeBackup() {
-	const passphrase = "ROSTER_PASSPHRASE=" + password + " "
-	s.sh("mail-1", "roster member snapshot save here.snapshot; "+passphrase+"roster ca export here.recovery\n", "")
-	command := s.awaitItem("backup", "open", reasons.BackupMissing).Command
-	if out, err := s.try("mail-1", passphrase+command, ""); err == nil {
-		s.t.Errorf("a member's host takes the backups:\n%s", out)
-	}
-	s.sh("mail-1", "roster user create backup --role admin; ssh lb mkdir -p .config; scp -rp backup lb:.config/roster", "")
-	s.closes("backup", reasons.BackupMissing, []string{"lb"}, "roster member", passphrase+"roster member")
-	// The unit does what the timer will do at night.
-	s.sh("lb", "systemctl is-enabled roster-backup.timer; systemctl is-active roster-backup.timer; rm /var/backups/roster/*; systemctl start roster-backup", "")
-	s.sh("lb", passphrase+"roster member restore --from /var/backups/roster/*.snapshot --recovery-file mail.recovery --data trial "+
-		"--name m1 --address 127.0.0.1:7401 --raft-address 127.0.0.1:7400", "")
+	s.sh("mail-1", "roster member snapshot save here.snapshot; roster ca export here.recovery; roster token create backup\n", "")
+	command := manual.WithTokens(s.awaitItem("backup", "open", reasons.BackupMissing).Command, s.tokens)
+	s.fails("mail-1", command, "has a member")
+	s.fails("lb", "ROSTER_PASSPHRASE=short "+command, "passphrase") // that has used the token
+	s.sh("lb", command+"\n", "")
+	s.awaitItem("backup", "closed", "")
+	s.backupRestores("lb")
+
+	// An admin needs no token.
+	s.sh("mail-1", "roster user create anna --role admin; ssh lb-b mkdir -p .config; scp -rp anna lb-b:.config/roster", "")
+	s.sh("lb-b", "roster member snapshot save --nightly /var/backups/roster; rm /var/backups/roster/*; systemctl start roster-backup; ls /var/backups/roster/*", "")
 }
 
 func (s *site) closeTiming() {
@@ -169,6 +185,16 @@ func (s *site) acceptTheRest() {
 	command := regexp.MustCompile(`roster doctor --accept \S+ --reason TEXT`).FindString(out)
 	s.sh("mail-1", command+"\n", "")
 	s.sh("mail-1", "roster doctor\n", "")
+}
+
+// closeVerifier tests mail from a node, first without a public address. It then removes that verifier.
+func (s *site) closeVerifier(host string) {
+	s.sh("mail-1", "roster token create verifier", "")
+	enable := manual.WithTokens(s.awaitItem("verifier", "open", reasons.VerifierMissing).Command, s.tokens)
+	s.sh(host, strings.NewReplacer("ADDRESS", probe, " --via HOST", "").Replace(enable)+"\n", "")
+	s.sh(host, "cp /etc/hosts hosts; echo "+address("mail-1")+" mail.example.org >>/etc/hosts", "")
+	s.closes("verifier", reasons.PublicUntested, []string{host}, "ADDRESS", probe, "HOST", "mail.example.org")
+	s.sh(host, "cat hosts >/etc/hosts; systemctl disable --now roster-verify; roster verify forget "+host, "")
 }
 
 // forgetATimeout opens the item postgresql. It must run before the agents start, since they seldom read good settings again.

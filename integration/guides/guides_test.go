@@ -26,6 +26,7 @@ const (
 	joining     = "mail-servers/README.md"
 	postfix     = "mail-servers/postfix.md"
 	dovecot     = "mail-servers/dovecot/local.md"
+	sharedFiles = "mail-servers/dovecot/shared-files.md"
 	otherDaemon = "mail-servers/other.md"
 	stalwart    = "mail-servers/stalwart/new.md"
 	daily       = "mail-servers/stalwart/daily-work.md"
@@ -36,6 +37,9 @@ const (
 var notFollowed = map[string][]string{
 	// Package packages follows the first two. The page says that the others are not tested.
 	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
+	// Package users follows these with clients, package platform the first, and package packages the last.
+	sharedFiles: {"If Postfix asks quota-status", "5. Lose a host", "Add a node", "Replace a lost host", "A hypervisor", "With SELinux",
+		"Turn it off", "Remove Roster from the config"},
 	// Package stalwart follows these.
 	daily:     {"Test messages", "Place the tasks", "Let only some nodes send"},
 	migration: {"The steps"},
@@ -73,7 +77,9 @@ func (s step) has(b manual.GuideBlock) bool {
 // guide is one way through the pages.
 type guide struct {
 	hosts []string
-	steps []step
+	// before gives the hosts what the reader has before the first page. It may be nil.
+	before func(*site)
+	steps  []step
 	// stalwart is the version of Stalwart that the guide installs, if any.
 	stalwart string
 	// debian13 is the host that runs Debian 13, with Postfix and Dovecot, if any.
@@ -123,6 +129,7 @@ var guides = map[string]guide{
 	"Pasted":      pasted,
 	"Maintenance": maintaining,
 	"Deferred":    deferring,
+	"SharedFiles": onSharedFiles(),
 	"Doctor":      doctoring(),
 	"Regions":     threeRegions(),
 	"Takeover":    takeover(),
@@ -238,6 +245,9 @@ func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
 			}
 			s := boot(t, network, dir, g)
 			s.changes = changes
+			if g.before != nil {
+				g.before(s)
+			}
 			for _, step := range g.steps {
 				for _, b := range blocks(t, step.page) {
 					if step.has(b) {
@@ -278,7 +288,7 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 
 func pages(t *testing.T) []string {
 	t.Helper()
-	all := []string{install, production, dovecot} // package users follows the other pages on Dovecot, with clients
+	all := []string{install, production, dovecot, sharedFiles} // package users follows the other page on Dovecot, with clients
 	for _, folder := range []string{"mail-servers", "mail-servers/stalwart"} {
 		files, err := filepath.Glob(filepath.Join(docs, folder, "*.md"))
 		if err != nil {

@@ -32,7 +32,7 @@ type site struct {
 	nodes, balancers []string
 	// shared is the folder that all hosts see as /shared.
 	shared string
-	// tokens has the last token of each kind that a command printed: agent, member or viewer.
+	// tokens has the last token of each kind that a command printed.
 	tokens map[string]string
 	// printed has the lines that commands have printed for pasting, oldest first.
 	printed []string
@@ -90,9 +90,9 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 }
 
 var (
-	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer)-[\w-]{40,}`)
+	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer|balancer|verifier|backup)-[\w-]{40,}`)
 	printedCommand = regexp.MustCompile(`(?m)^  ((?:ROSTER_TOKEN=\S+ )?roster .*)`)
-	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back)`)
+	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back|agent enable --users|agent proxy-header)`)
 	onlyReads      = regexp.MustCompile(`^roster (status|agent check)\n$`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
@@ -196,6 +196,7 @@ func (s *site) try(host, commands, input string) (string, error) {
 	cmd := s.hosts[host].Command("bash", "-e", "-o", "pipefail", "-c", "cd\n"+commands)
 	cmd.Env = []string{"HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"}
 	cmd.Env = append(cmd.Env, stalwartVariable(), "ROSTER_STALWART_PASSWORD="+password)
+	cmd.Env = append(cmd.Env, "ROSTER_VERIFY_PASSWORD="+password, "ROSTER_DOVEADM_PASSWORD="+password, "ROSTER_PASSPHRASE="+password)
 	cmd.WaitDelay = bound // a block that fails may leave a process in the background
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()

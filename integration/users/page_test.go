@@ -34,12 +34,18 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 
 const page = "mail-servers/dovecot/shared-files.md"
 
-// guideBlocks returns the blocks of the page. Package packages follows the removal, and the page says that
-// the commands for SELinux are not tested.
+// guideBlocks returns the blocks of the page. Package guides follows step 3 and installs the packages, and package
+// packages follows the removal. The page says that the commands for SELinux are not tested.
 func guideBlocks(t *testing.T) []manual.GuideBlock {
 	t.Helper()
-	return manual.Guide(t, page, "With SELinux", "Remove Roster from the config")
+	all := manual.Guide(t, page, "3. Expect the balancers", "With SELinux", "Remove Roster from the config")
+	for i := range all {
+		all[i].Text = installs.ReplaceAllString(all[i].Text, "")
+	}
+	return all
 }
+
+var installs = regexp.MustCompile(`(?m)^apt install .*\n`)
 
 // hypervisorSection has another fence than that of the guide's steps.
 const hypervisorSection = "A hypervisor"
@@ -65,14 +71,14 @@ func followPage(s *fixture, root string) {
 	})
 	s.start(s.nodes[0].address)
 
-	s.planned("steps 1 and 2", func() {
-		r.followTo("agent enable")
+	s.planned("the joins, and step 1", func() {
 		for _, h := range s.nodes {
+			r.join(h)
 			r.awaitServices(h)
-			h.until("test -e " + included)
 		}
+		r.followTo("chmod 700")
 	})
-	s.outage("step 3", func() { r.followTo("doveadm reload") }) // Dovecot's reload can cut a delivery
+	s.outage("step 2", func() { r.followTo("agent enable") }) // Dovecot's reload can cut a delivery
 	s.phase("step 4", func() {
 		s.refusesStrangers(s.nodes[0]) // its node is not activated yet
 		// A reader is slower than the agents' reports.
@@ -119,36 +125,35 @@ func followPage(s *fixture, root string) {
 // reader follows the page from its top.
 type reader struct {
 	*fixture
-	rest  []manual.GuideBlock
-	token string
+	rest []manual.GuideBlock
 	// lost is the host that is off.
 	lost *host
 }
 
-var printedToken = regexp.MustCompile(`(?m)^roster-agent-\S+`)
+// join does what the page expects before its first step.
+func (r *reader) join(h *host) {
+	h.sh("ROSTER_TOKEN=" + r.Token("agent") + " roster agent join - --start --act --storage nfs-1 --host " + h.address)
+}
 
 func (r *reader) awaitServices(h *host) {
 	r.nodes[0].until("test $(roster node get -o json " + h.name + ` | grep -c '"state": *"serving"') -ge 3`)
 }
 
-// firstSteps prepares a new host, and returns the blocks of steps 1 to 3 for it.
-func (r *reader) firstSteps(h *host) []manual.GuideBlock {
-	r.token = r.Token("agent")
+// firstSteps follows steps 1 and 2 on a new host.
+func (r *reader) firstSteps(h *host) {
 	h.installSwitch(fenceAgent)
-	return slices.DeleteFunc(guideBlocks(r.t), func(b manual.GuideBlock) bool {
-		return b.Where != "each node" || !strings.ContainsAny(b.Section[:1], "123")
-	})
+	for _, b := range guideBlocks(r.t) {
+		if strings.ContainsAny(b.Section[:1], "12") {
+			r.follow(h, b)
+		}
+	}
 }
 
 // addNode repeats the first steps on a new host, and then follows the section on new nodes.
 func (r *reader) addNode(h *host) {
-	for _, b := range r.firstSteps(h) {
-		r.follow(h, b)
-		if strings.Contains(b.Text, "agent enable") {
-			h.until("test -e " + included)
-			r.nodes[0].until("roster status -o json >/tmp/status; grep EFFECT_MAIL_AT_RISK /tmp/status && ! grep USERS_MIXED /tmp/status")
-		}
-	}
+	r.join(h)
+	r.nodes[0].until("roster status -o json >/tmp/status; grep EFFECT_MAIL_AT_RISK /tmp/status && ! grep USERS_MIXED /tmp/status")
+	r.firstSteps(h)
 	r.awaitServices(h)
 	r.followTo("activate " + h.name)
 	r.await("the new node has groups", func(st status) bool { return st.groups[h.name] > 0 })
@@ -159,14 +164,9 @@ func (r *reader) addNode(h *host) {
 // replace gives the name of a lost host to a new one.
 func (r *reader) replace(h *host) {
 	r.followTo("node replace " + h.name)
-	for _, b := range r.firstSteps(h) {
-		if !strings.Contains(b.Text, "doveadm reload") {
-			r.follow(h, b)
-		}
-		if strings.Contains(b.Text, "agent enable") {
-			h.until("test -e " + included + " && ! systemctl is-active dovecot")
-		}
-	}
+	r.join(h)
+	h.until("! systemctl is-active dovecot")
+	r.firstSteps(h)
 	r.awaitServices(h)
 	r.everyUserWorks(h)
 }
@@ -193,9 +193,8 @@ func (r *reader) followTo(text string) {
 
 func (r *reader) follow(h *host, b manual.GuideBlock) {
 	r.t.Helper()
-	text := strings.NewReplacer("--host 10.0.0.11", "--host "+h.address, "10.0.0.", "10.77.0.",
-		"\nroster agent check", "\ntimeout 30 sh -c 'until roster agent check; do sleep 1; done'", // a reader is slower than the reload
-		"topology apply", "topology apply --yes").Replace(manual.WithTokens(b.Text, map[string]string{"agent": r.token}))
+	text := strings.NewReplacer("roster agent enable", "ROSTER_DOVEADM_PASSWORD=walnut roster agent enable --yes",
+		"topology apply", "topology apply --yes").Replace(b.Text)
 	switch {
 	case b.Add:
 		h.addTo(b.File, text)
@@ -203,9 +202,7 @@ func (r *reader) follow(h *host, b manual.GuideBlock) {
 		h.write(b.File, text)
 	default:
 		out := h.sh(text)
-		if token := printedToken.FindString(out); token != "" {
-			r.token = token
-		} else if h == r.nodes[0] {
+		if h == r.nodes[0] {
 			r.t.Logf("%s# %s%s", h.name, b.Text, out)
 			if err := manual.CompareOutput(b.Output, out); err != nil {
 				r.t.Errorf("%s, %q: %v", b.Page, b.Section, err)

@@ -27,6 +27,8 @@ type Options struct {
 	DrainIdle time.Duration
 	// RebalanceSessions gives that key to the services that can have it, with the drain_idle that it needs.
 	RebalanceSessions bool
+	// Domains are those of the senders, for smtp-outbound.
+	Domains []string
 }
 
 // usualIdle is the drain_idle that RebalanceSessions adds. imap has it by default.
@@ -78,6 +80,8 @@ func (o Options) entry(name string, nodes []*v1.Node) *v1.Service {
 		return node.HasUsers(n, name) && usergroup.On(health.GroupingFor(n)) || node.Claim(n, name).GetUserProxy()
 	})
 	switch {
+	case name == "smtp-outbound" && len(o.Domains) > 0:
+		return &v1.Service{Name: name, Domains: o.Domains}
 	case o.RebalanceSessions && idles && !traits.Web && !keepsUsers: // web services usually share their port
 		return &v1.Service{Name: name, DrainIdle: durationpb.New(cmp.Or(o.DrainIdle, usualIdle)), RebalanceSessions: true}
 	case o.DrainIdle > 0 && idles:

@@ -65,3 +65,16 @@ func TestRebalanceSessionsGoesOnlyToServicesThatCanHaveIt(t *testing.T) {
 		}
 	}
 }
+
+func TestDomainsGoOnlyToOutboundSMTP(t *testing.T) {
+	domains := []string{"example.org"}
+	text, err := draft.Options{Domains: domains}.From("t", &v1.Status{Schema: 4}, []*v1.Node{observing("mx", "smtp-inbound", "smtp-outbound")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	drafted, err := topology.Parse("t", text)
+	services := drafted.GetServices()
+	if err != nil || len(services) != 1 || services[0].GetName() != "smtp-outbound" || !slices.Equal(services[0].GetDomains(), domains) {
+		t.Errorf("%v:\n%s", err, text)
+	}
+}
