@@ -12,8 +12,8 @@ const (
 	probe = "probe@example.org"
 )
 
-// goingLive is the ending that all guides share. It needs the hosts lb and lb-b, nodes that expect these balancers
-// and serve IMAP and SMTP with the certificate tls.crt, and the account probe with the usual password.
+// goingLive is the ending that all guides share. It needs the hosts lb and lb-b, activated nodes that
+// serve IMAP and SMTP with the certificate tls.crt, and the account probe with the usual password.
 var goingLive = []step{
 	{page: production, section: "Two balancers", then: func(s *site) {
 		for host := range s.hosts {

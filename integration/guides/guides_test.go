@@ -38,7 +38,7 @@ var notFollowed = map[string][]string{
 	// Package packages follows the first two. The page says that the others are not tested.
 	install: {"With Ansible", "Uninstall", "Members in containers", "Red Hat"},
 	// Package users follows these with clients, package platform the first, and package packages the last.
-	sharedFiles: {"If Postfix asks quota-status", "5. Lose a host", "Add a node", "Replace a lost host", "A hypervisor", "With SELinux",
+	sharedFiles: {"If Postfix asks quota-status", "4. Lose a host", "Add a node", "Replace a lost host", "A hypervisor", "With SELinux",
 		"Turn it off", "Remove Roster from the config"},
 	// Package stalwart follows these.
 	daily:     {"Test messages", "Place the tasks", "Let only some nodes send"},

@@ -14,16 +14,14 @@ func onSharedFiles() guide {
 		step{page: sharedFiles, section: "2.", then: func(s *site) {
 			s.sh("mail-2", "cp -r /etc/dovecot before; roster agent enable --users --fence /etc/roster/fence --yes; diff -r before /etc/dovecot", "")
 			s.sh("mail-2", "test $(stat -c %a /etc/dovecot/doveadm-password.conf) = 600", "")
-		}},
-		step{page: sharedFiles, section: "3.", then: func(s *site) {
 			// A reader is slower than the agents' reports.
 			s.until("mail-1", "roster node list -o json", `"proven": *true`, 3)
 			s.until("mail-1", "roster topology import", "users: by-name", 1)
 		}},
-		step{page: sharedFiles, section: "4.", with: "topology", then: func(s *site) {
+		step{page: sharedFiles, section: "3.", with: "topology", then: func(s *site) {
 			s.until("mail-1", "roster explain user ann@example.org", "of store nfs-1, on mail-1", 1)
 		}},
-		step{page: sharedFiles, section: "4.", with: "explain", then: func(s *site) { s.closeVerifier("mail-2") }},
+		step{page: sharedFiles, section: "3.", with: "explain", then: func(s *site) { s.closeVerifier("mail-2") }},
 	)
 	return g.and(goingLive...).finally(func(s *site) {
 		s.effort.AtMost(s.t, manual.Effort{Commands: 40, Lines: 30})

@@ -92,7 +92,7 @@ func boot(t *testing.T, network *netns.Network, dir string, g guide) *site {
 var (
 	printedToken   = regexp.MustCompile(`\broster-(agent|member|viewer|balancer|verifier|backup)-[\w-]{40,}`)
 	printedCommand = regexp.MustCompile(`(?m)^  ((?:ROSTER_TOKEN=\S+ )?roster .*)`)
-	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back|agent enable --users|agent proxy-header)`)
+	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back|agent enable --users)`)
 	onlyReads      = regexp.MustCompile(`^roster (status|agent check)\n$`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
 	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)

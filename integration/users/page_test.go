@@ -34,11 +34,11 @@ func TestThePageWorksWithDovecot24(t *testing.T) {
 
 const page = "mail-servers/dovecot/shared-files.md"
 
-// guideBlocks returns the blocks of the page. Package guides follows step 3 and installs the packages, and package
-// packages follows the removal. The page says that the commands for SELinux are not tested.
+// guideBlocks returns the blocks of the page. Package guides installs the packages, and package packages follows
+// the removal. The page says that the commands for SELinux are not tested.
 func guideBlocks(t *testing.T) []manual.GuideBlock {
 	t.Helper()
-	all := manual.Guide(t, page, "3. Expect the balancers", "With SELinux", "Remove Roster from the config")
+	all := manual.Guide(t, page, "With SELinux", "Remove Roster from the config")
 	for i := range all {
 		all[i].Text = installs.ReplaceAllString(all[i].Text, "")
 	}
@@ -79,7 +79,7 @@ func followPage(s *fixture, root string) {
 		r.followTo("chmod 700")
 	})
 	s.outage("step 2", func() { r.followTo("agent enable") }) // Dovecot's reload can cut a delivery
-	s.phase("step 4", func() {
+	s.phase("step 3", func() {
 		s.refusesStrangers(s.nodes[0]) // its node is not activated yet
 		// A reader is slower than the agents' reports.
 		s.nodes[0].until(`test $(roster node list -o json | grep -c '"proven": *true') = 3 && roster topology import | grep 'users: by-name'`)
@@ -91,7 +91,7 @@ func followPage(s *fixture, root string) {
 		s.everyUserWorks(s.nodes...)
 		s.checkProtection(s.nodes[0], power)
 	})
-	s.outage("step 5", func() {
+	s.outage("step 4", func() {
 		users := s.usersOn(s.nodes[2])
 		r.followTo("fence off mail-3")
 		r.lost = s.nodes[2]
