@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"roster/agent/daemon"
@@ -12,26 +14,34 @@ import (
 	"roster/agent/mailserver"
 	"roster/agent/mailserver/stalwart/control"
 	"roster/agent/mailserver/stalwart/local"
+	"roster/agent/watch/trusted"
 	"roster/internal/diagnosis"
 	"roster/proto/pause"
+	v1 "roster/proto/roster/v1"
 )
 
-// Codes of warnings.
+// warnCallers means that the settings lack a balancer, a verifier or this host, or still have a former one.
+const warnCallers = "STALWART_CALLERS"
+
 const (
-	// WarnCallers means that the settings lack a balancer, a verifier or this host, or still have a former one.
-	WarnCallers = "STALWART_CALLERS"
-	// WarnOldProxies means that the process started before the trusted proxies changed.
-	WarnOldProxies = "STALWART_OLD_PROXIES"
+	// compareCallersEvery is the pause between two comparisons, while the callers stay the same.
+	compareCallersEvery = time.Minute
+	// awaitNoClientsFor is how long an old process may have connections before the operator is asked to replace it.
+	// The checks of balancers and verifiers end sooner.
+	awaitNoClientsFor = 30 * time.Second
 )
 
-// compareCallersEvery is the pause between two comparisons, while the callers stay the same.
-const compareCallersEvery = time.Minute
-
-var errOldProxies = diagnosis.Errorf("Stalwart reads its trusted balancers only when it starts, and they have changed since; " +
-	"fix: run `roster maintenance run`")
+var (
+	errOldProxies = diagnosis.Errorf("Stalwart reads its trusted balancers only when it starts, and they have changed since; " +
+		"fix: run `roster maintenance run`")
+	errNotOwned = diagnosis.Errorf("the agent does not run this Stalwart yet; fix: activate its node")
+)
 
 // callerState has the last comparison of Stalwart's settings with the callers.
 type callerState struct {
+	// admission is nil before the first observation of a process.
+	admission atomic.Pointer[mailserver.Admission]
+
 	mu sync.Mutex
 	// of names the callers and the process that were compared. The result holds until expires.
 	of      string
@@ -44,22 +54,24 @@ type callerState struct {
 }
 
 // compareCallers reads the settings if the last result is too old. An old list of callers changes nothing.
-func (d *Driver) compareCallers(ctx context.Context, p local.Process) {
+// It reports whether the result is about the present callers.
+func (d *Driver) compareCallers(ctx context.Context, p local.Process) bool {
 	state := &d.callers
 	callers, current := d.local.Callers()
 	of := fmt.Sprint(callers, current, p.ID)
 	if of == state.of && time.Now().Before(state.expires) {
-		return
+		return current
 	}
 	state.plan.Steps = nil
 	if current {
 		plan, err := d.control.PlanCallers(ctx, p, callers)
 		if err != nil {
-			return // the check reports a lost store or a refused login
+			return false // the check reports a lost store or a refused login
 		}
 		state.plan = plan
 	}
 	state.of, state.expires = of, time.Now().Add(compareCallersEvery)
+	return current
 }
 
 func (d *Driver) settingsAreOld() bool {
@@ -80,22 +92,55 @@ func (d *Driver) mayReplaceUnasked(p local.Process) bool {
 
 // observeCallers says whether the endpoints take the header, and asks for a Set if the settings or the process are old.
 func (d *Driver) observeCallers(ctx context.Context, p local.Process, o *daemon.Observation) {
+	state := &d.callers
 	o.Header = d.header(p)
 	if want := d.local.Wanted(); !o.Running || want != nil && !want.Runs() {
+		state.admission.Store(nil)
 		return
 	}
-	state := &d.callers
 	state.mu.Lock()
 	defer state.mu.Unlock()
-	d.compareCallers(ctx, p)
-	replaces := d.hasOldProxies(p) && d.mayReplaceUnasked(p)
-	if d.hasOldProxies(p) && !replaces {
-		o.AddWarning(WarnOldProxies, errors.Join(errOldProxies, d.noteWithoutHeader(ctx, p)))
+	callers, _ := d.local.Callers()
+	isCompared := d.compareCallers(ctx, p)
+	isOld := d.hasOldProxies(p)
+	replaces := isOld && d.mayReplaceUnasked(p)
+
+	admission := mailserver.Admission{TakesHeader: control.TakesHeader(p) || d.hasHeaderInConfig()}
+	if last := state.admission.Load(); last != nil {
+		admission.Balancers, admission.Obstacle = last.Balancers, last.Obstacle
 	}
-	if d.settingsAreOld() || replaces {
-		o.AddWarning(WarnCallers, state.fault)
+	switch {
+	case d.settingsAreOld() || replaces:
+		o.AddWarning(warnCallers, state.fault)
 		o.Unfinished = o.Unfinished || time.Now().After(state.again)
+	case isOld && time.Since(state.plan.ProxiesChanged) > awaitNoClientsFor:
+		admission.Obstacle = errors.Join(errOldProxies, d.noteWithoutHeader(ctx, p))
+	case !isOld && isCompared:
+		admission.Balancers, admission.Obstacle = callers.Balancers, nil
 	}
+	state.admission.Store(&admission)
+}
+
+var _ trusted.Admitter = (*Driver)(nil)
+
+// Admission implements trusted.Admitter.
+func (d *Driver) Admission(ctx context.Context) mailserver.Admission {
+	if last := d.callers.admission.Load(); last != nil {
+		return *last
+	}
+	// A process that starts later trusts them all. For one of the unit, only the operator's config speaks.
+	callers, _ := d.local.Callers()
+	switch p := d.local.Current(ctx); {
+	case p.PID == 0 || d.hasHeaderInConfig() || len(callers.Balancers) == 0:
+		return mailserver.Admission{Balancers: callers.Balancers}
+	case p.Ours():
+		return mailserver.Admission{}
+	}
+	return mailserver.Admission{Obstacle: errNotOwned}
+}
+
+func (d *Driver) hasHeaderInConfig() bool {
+	return slices.ContainsFunc(d.local.Spec.Endpoints(nil), func(e *v1.Endpoint) bool { return e.GetProxyProtocol() != 0 })
 }
 
 // header says where a process takes the PROXY header. Without a process, it speaks of the next one.

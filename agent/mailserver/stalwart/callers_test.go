@@ -57,10 +57,6 @@ func (n *node) knows(d *stalwart.Driver, address string) (as []string) {
 	return as
 }
 
-func hasNotice(o daemon.Observation, code string) bool {
-	return slices.ContainsFunc(o.Notices, func(n daemon.Notice) bool { return n.GetCode() == code })
-}
-
 // greeted connects to IMAP, sends a first line unless that is empty, and reads the greeting.
 func greeted(t *testing.T, from *netns.Host, first string) net.Conn {
 	t.Helper()
@@ -104,13 +100,14 @@ func TestContractTheSettingsFollowTheCallersAndNoSessionEnds(t *testing.T) {
 			t.Errorf("Stalwart has %s as %q, want %q", address, got, want)
 		}
 	}
+	admits := func() bool { return len(d.Admission(t.Context()).Balancers) > 0 }
 	n.set(d, imapOpen)
 	first := n.finish(d)
 	expect(netns.Hub, "never banned")
 
 	session := greeted(t, client, "")
 	callers = daemon.Callers{Balancers: []netip.Addr{netip.MustParseAddr(balancer.Address)}, Verifiers: []netip.Addr{netip.MustParseAddr(verifier)}}
-	if o := n.finish(d); o.PID != first.PID || o.Header != daemon.HeaderAsConfigured || !hasNotice(o, stalwart.WarnOldProxies) {
+	if o := n.finish(d); o.PID != first.PID || o.Header != daemon.HeaderAsConfigured || admits() {
 		t.Errorf("beside a session: %+v", o)
 	}
 	expect(balancer.Address, "proxy", "never banned", "without a limit")
@@ -118,7 +115,7 @@ func TestContractTheSettingsFollowTheCallersAndNoSessionEnds(t *testing.T) {
 
 	_ = session.Close()
 	n.eventually("the process without sessions is replaced", func() error {
-		if o := n.finish(d); o.PID == first.PID || o.Header != daemon.HeaderEverywhere || hasNotice(o, stalwart.WarnOldProxies) {
+		if o := n.finish(d); o.PID == first.PID || o.Header != daemon.HeaderEverywhere || !admits() {
 			return fmt.Errorf("observed %+v", o)
 		}
 		return nil
