@@ -24,7 +24,6 @@ func inContainers() guide {
 		installPackage, firstMember, moreMembers,
 		{page: stalwart, section: "1.", then: (*site).configurePodman},
 		{page: containers, section: "1.", then: (*site).makeImages},
-		{page: stalwart, section: "3.", language: "json"},
 		{page: containers, section: "2."},
 		{page: containers, section: "3.", then: func(s *site) { before = s.startRoles() }},
 		{page: containers, section: "4.", then: func(s *site) {
@@ -39,7 +38,8 @@ func inContainers() guide {
 				s.t.Errorf("containers have restarted: their roles are %v, and were %v", now, before)
 			}
 		}},
-		{page: stalwart, section: "7.", then: func(s *site) { stopClient = s.keepLoggingIn("lb") }},
+		{page: install, section: "1.", on: "lb", then: (*site).installHAProxy},
+		{page: running, section: "4.", then: func(s *site) { stopClient = s.keepLoggingIn("lb") }},
 		{page: containers, section: "A new version", then: func(s *site) {
 			stopClient()
 			s.tasksArePlaced()

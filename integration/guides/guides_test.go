@@ -146,7 +146,12 @@ func (g guide) and(more ...step) guide {
 func (g guide) finally(check func(*site)) guide {
 	last := &g.steps[len(g.steps)-1]
 	before := last.then
-	last.then = func(s *site) { before(s); check(s) }
+	last.then = func(s *site) {
+		if before != nil {
+			before(s)
+		}
+		check(s)
+	}
 	return g
 }
 
@@ -184,47 +189,6 @@ func inSection(page, section, unit string, services int, ports ...string) guide 
 // activateOwnNodes lets the next step activate the guide's nodes instead of the page's three.
 func (s *site) activateOwnNodes() {
 	s.changes = append(s.changes, "activate mail-1 mail-2 mail-3", "activate "+strings.Join(s.nodes, " "))
-}
-
-func stalwartGuide() guide {
-	g := guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}}.and(
-		installPackage, firstMember, moreMembers,
-		step{page: stalwart, section: "1.", then: (*site).storeNeedsALogin},
-		step{page: stalwart, section: "2.", then: (*site).forgetATimeout},
-		step{page: stalwart, section: "3."},
-		step{page: stalwart, section: "4.", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
-		step{page: stalwart, section: "5.", then: func(s *site) { s.open("993", s.nodes...); s.closePostgreSQL() }},
-	)
-	g = g.and(step{page: stalwart, section: "6.", then: func(s *site) {
-		s.open("993", "mail-1", "mail-2", "mail-3")
-		s.open("25", "mail-4", "mail-5")
-		for _, node := range s.nodes {
-			s.sh(node, "cp /usr/local/bin/stalwart stalwart.new; echo >>stalwart.new", "")
-		}
-	}}, step{page: daily, section: "A new version", then: func(s *site) {
-		s.sh("mail-3", "cmp stalwart.new /proc/$(pgrep -x -o stalwart)/exe", "")
-		s.sh("mail-2", "cmp /usr/local/bin/stalwart~ /proc/$(pgrep -x -o stalwart)/exe", "")
-		s.healthy()
-		s.sh("mail-3", "test -s /var/lib/roster/agent/daemons/stalwart/output.log", "")
-		s.sh("store", "curl --silent --show-error --insecure --user ann@example.org:"+password+" imaps://mail-3 --request NOOP", "")
-		for _, node := range s.nodes {
-			s.sh(node, "umask 077; echo 'walnut 9 orbit lantern' >/etc/roster/new-password", "")
-		}
-	}})
-	g = g.and(step{page: stalwart, section: "7.", then: func(s *site) {
-		_ = s.logIn("lb").Close()
-		s.until("lb", "cat /etc/haproxy/haproxy.cfg", `server mail-1 10.0.0.11:8?443 .*verify required`, 6) // JMAP, WebDAV and Exchange have two backends each
-		s.sh("store", "curl -fsS --retry 5 --retry-all-errors --resolve mail.example.org:443:10.0.0.9 "+
-			"--user ann@example.org:"+password+" https://mail.example.org/jmap/session", "")
-	}})
-	g = g.and(step{page: daily, section: "A restart", then: func(s *site) {
-		_ = s.logIn("mail-1").Close()
-		s.healthy()
-	}}, step{page: daily, section: "A call"})
-	return g.and(step{page: daily, section: "A new password", then: func(s *site) {
-		s.healthy()
-		s.sh("mail-5", "grep -q walnut /etc/roster/stalwart-password; roster agent check", "")
-	}})
 }
 
 func TestTheGuidesWorkOnFreshHosts(t *testing.T) {
@@ -273,8 +237,7 @@ func stalwartChanges(t *testing.T, version string) (changes []string) {
 	if version == "" {
 		return nil
 	}
-	changes = []string{"maintenance run", "maintenance run --yes --bake 1s",
-		"admin: admin", "admin: admin\n      env: {" + strings.Replace(stalwartVariable(), "=", `: "`, 1) + `"}`}
+	changes = []string{"maintenance run", "maintenance run --yes --bake 1s"}
 	if os.Getenv("ROSTER_TEST_STALWART") == "" {
 		return changes
 	}

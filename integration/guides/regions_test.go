@@ -10,7 +10,6 @@ import (
 
 	"roster/integration/rig/await"
 	"roster/integration/rig/fakestalwart"
-	"roster/integration/rig/manual"
 	"roster/integration/rig/nameserver"
 	"roster/integration/rig/netns"
 	"roster/integration/rig/program"
@@ -52,37 +51,27 @@ func threeRegions() guide {
 		g.hosts = append(g.hosts, r.hosts()...)
 	}
 	slices.Sort(g.hosts)
-	return g.and(
-		step{page: install, section: "1.", then: func(s *site) {
-			s.network.Join("10.0.0.53/24")
-			for _, r := range regions {
-				var hosts []*netns.Host
-				for _, name := range r.hosts() {
-					hosts = append(hosts, s.nets[name])
-				}
-				links[r.name] = s.network.Site(r.roundTrip, hosts...)
+	g.before = func(s *site) {
+		s.network.Join("10.0.0.53/24")
+		for _, r := range regions {
+			var hosts []*netns.Host
+			for _, name := range r.hosts() {
+				hosts = append(hosts, s.nets[name])
 			}
-			s.changes = append(s.changes, "10.0.0.53", netns.Hub, "drain_delay: 10s", "drain_delay: 10s, replace_after: 30s, return_after: 5s")
-			s.changes = append(s.changes, "roster init", "roster init "+s.flagsOfInit())
-		}},
-		firstMember, moreMembers,
-		step{page: stalwart, section: "1."},
-		step{page: stalwart, section: "2."},
-		step{page: stalwart, section: "3.", language: "json"},
-		step{page: inRegions, section: "2.", then: func(s *site) { s.until("mail-1", "cat settings.json", `10\.0\.0\.[78]`, 6) }},
-		step{page: stalwart, section: "3.", language: "sh"},
-		step{page: stalwart, section: "4.", with: "token create"},
+			links[r.name] = s.network.Site(r.roundTrip, hosts...)
+		}
+		s.changes = append(s.changes, "10.0.0.53", netns.Hub, "drain_delay: 10s", "drain_delay: 10s, replace_after: 30s, return_after: 5s")
+		s.changes = append(s.changes, "roster init", "roster init "+s.fromProse(inRegions, "Add `(.*?)` to `roster init`"))
+	}
+	g = g.and(stalwartIsSetUp...).and(stalwartJoins...).and(step{page: inRegions, section: "2."}).and(stalwartGetsAccounts...)
+	return g.and(
 		step{page: inRegions, section: "3."},
-		step{page: stalwart, section: "4.", language: "yaml"},
-		step{page: stalwart, section: "4.", with: "agent check", then: func(s *site) { s.until("mail-1", "roster node list", `\bup\b`, 5) }},
-		step{page: inRegions, section: "4."},
-		step{page: inRegions, section: "5."},
-		step{page: inRegions, section: "6.", then: func(s *site) {
+		step{page: inRegions, section: "4.", then: func(s *site) {
 			s.serveZone()
 			s.eachRegionServes()
 			work = s.useRegions(regions...)
 		}},
-		step{page: inRegions, section: "7.", then: func(s *site) {
+		step{page: inRegions, section: "5.", then: func(s *site) {
 			s.eachRegionServes()
 			work.stop("the maintenance")
 			s.printStartTimes()
@@ -98,18 +87,6 @@ func threeRegions() guide {
 			s.nameLeadsTo("smtp-inbound.c", regions[0], regions[1])
 		}},
 	)
-}
-
-// flagsOfInit returns the flags that the guide adds to the start of the first member.
-func (s *site) flagsOfInit() string {
-	sentence := regexp.MustCompile("Add `(.*?)` to `roster init`")
-	for _, line := range manual.Read(s.t, docs, inRegions).Prose {
-		if m := sentence.FindStringSubmatch(line.Text); m != nil {
-			return m[1]
-		}
-	}
-	s.t.Fatalf("%s adds no flags to `roster init`", inRegions)
-	return ""
 }
 
 // serveZone starts Knot with the manual's recipe and the guide's key, and a resolver.

@@ -36,6 +36,8 @@ type site struct {
 	tokens map[string]string
 	// printed has the lines that commands have printed for pasting, oldest first.
 	printed []string
+	// output is that of the last block with commands.
+	output string
 	// changes are pairs of old and new text, for what only this guide substitutes.
 	changes []string
 	// effort is that of the blocks that were followed so far.
@@ -95,7 +97,6 @@ var (
 	asks           = regexp.MustCompile(`(?m)^roster (topology apply .*|agent join .*--take-over|agent give-back|agent enable --users)`)
 	onlyReads      = regexp.MustCompile(`^roster (status|agent check)\n$`)
 	setting        = regexp.MustCompile(`\w+: [\w./@-]+`)
-	download       = regexp.MustCompile(`curl -L https://github.com/stalwartlabs/\S+`)
 	// refusal matches the errors of programs that exit with 0 all the same: psql and curl.
 	refusal = regexp.MustCompile(`(?m)^ERROR:|"notCreated":\{"|"notUpdated":\{"|"errors":\{"|\["error",|"error":|"status":[45]`)
 )
@@ -107,6 +108,8 @@ func (s *site) follow(b manual.GuideBlock) {
 	switch b.Where {
 	case "each node":
 		hosts = s.nodes
+	case "each other node":
+		hosts = s.nodes[1:]
 	case "each balancer":
 		hosts = s.balancers
 	}
@@ -126,9 +129,9 @@ func (s *site) follow(b manual.GuideBlock) {
 				}
 			}
 		case b.File == "":
-			out := s.sh(host, text, "")
+			s.output = s.sh(host, text, "")
 			if host == hosts[0] {
-				s.sees(host, b, out)
+				s.sees(host, b, s.output)
 			}
 		case b.Add:
 			s.sh(host, "cat >>"+b.File, text)
@@ -165,10 +168,9 @@ func (s *site) typed(host, text string) string {
 	text = strings.ReplaceAll(text, "agent join - ", "agent join - --storage local --host "+address(host)+" ")
 	text = strings.ReplaceAll(text, " --agent", " --agent --storage local --host "+address(host))
 	text = asks.ReplaceAllString(text, "$0 --yes")
-	text = download.ReplaceAllString(text, "cat stalwart.tar.gz")
 	text = strings.NewReplacer(slices.Concat(s.changes, []string{
-		"--bake 5m", "--bake 1s", "-u boss@example.org ", "-u boss@example.org:" + password + " ", "-u admin ", "-u admin:" + password + " ",
-		"ADMIN-PASSWORD", password, "DATABASE-PASSWORD", password, "REDIS-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
+		"--bake 5m", "--bake 1s", "-u boss@example.org ", "-u boss@example.org:" + password + " ",
+		"DATABASE-PASSWORD", password, "REDIS-PASSWORD", password, "ANNS-PASSWORD", password, "YOUR-PASSWORD", password,
 	})...).Replace(text)
 	return manual.WithTokens(text, s.tokens)
 }

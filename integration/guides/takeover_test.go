@@ -1,7 +1,6 @@
 package guides
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"roster/integration/rig/await"
 	"roster/integration/rig/manual"
 	"roster/integration/rig/program"
-	"roster/integration/rig/systemd"
 	"roster/integration/rig/testmail"
 )
 
@@ -23,20 +21,23 @@ const (
 // takeover follows the guide for running Stalwarts, beside a session on each node.
 func takeover() guide {
 	var sessions []*testmail.IMAP
-	return guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}, steps: []step{
+	g := guide{stalwart: program.V1, hosts: []string{"mail-1", "mail-2", "mail-3", "mail-4", "mail-5", "store", "lb"}}
+	g = g.and(stalwartIsSetUp...).finally(func(s *site) { s.restartUnit("mail-1") }).and(stalwartGetsAccounts...).finally(func(s *site) {
+		s.sh("mail-1", s.typed("mail-1", coordinate), "")
+		for _, node := range s.nodes {
+			s.restartUnit(node)
+		}
+		for _, node := range s.nodes[:4] { // the last one crashes
+			sessions = append(sessions, s.logIn(node))
+		}
+	})
+	return g.and([]step{
 		installPackage,
-		{page: install, section: "1.", on: "lb"},
-		{page: stalwart, section: "1."},
-		{page: stalwart, section: "2.", then: func(s *site) {
-			s.startUnderUnits()
-			for _, node := range s.nodes[:4] { // the last one crashes
-				sessions = append(sessions, s.logIn(node))
-			}
-		}},
+		{page: install, section: "1.", on: "lb", then: (*site).installHAProxy},
 		firstMember,
 		{page: install, section: "3.", without: moreMembers.without, otherOutput: true, then: func(s *site) {
 			s.refusedJoinsChangeNothing()
-			// The next step must correct the store of this node, and add its balancer.
+			// The next step must correct the store of this node.
 			s.sh("mail-2", "umask 077; echo "+password+" >secret", "")
 			s.sh("mail-2", s.typed("mail-2", "roster agent join - --start --storage typo --admin boss@example.org --password-file secret\n"), "")
 		}},
@@ -51,7 +52,7 @@ func takeover() guide {
 		{page: running, section: "2."},
 		{page: running, section: "3.", then: (*site).healthy},
 		{page: running, section: "4.", then: func(s *site) {
-			s.balancerServes(1) // only mail-5 has started since --trust
+			s.balancerServes(1) // only mail-5 has no session
 			for _, session := range sessions {
 				if err := session.Do("NOOP"); err != nil {
 					s.t.Errorf("a session has ended in the takeover: %v", err)
@@ -85,7 +86,7 @@ func takeover() guide {
 			s.crash("mail-4", `^[1-9]`)
 			s.reboot("mail-4", `^[1-9]`)
 		}},
-	}}
+	}...)
 }
 
 // commandsOf counts what a reader types on all hosts together, to start the members and in the numbered steps.
@@ -114,39 +115,17 @@ func TestTheTakeoverNeedsSixteenCommandsAndNoEdit(t *testing.T) {
 	}
 }
 
-// trustSettings matches what the guide for empty hosts sets, and --trust must set here.
-var trustSettings = regexp.MustCompile(`(?s),\s*"proxyTrustedNetworks":\{.*?\}|\["x:AllowedIp/set".*"limits"\],`)
+// coordinate is the call with which an operator connects the processes of a cluster.
+const coordinate = `curl -sS -u admin@example.org http://127.0.0.1:8080/jmap/ --json '{"using":["urn:stalwart:jmap"],
+	"methodCalls":[["x:Coordinator/set", {"update":{"singleton":{"@type":"Default"}}}, "0"]]}'`
 
-// startUnderUnits starts Stalwart with its default listeners and limits, under a unit like its installer's.
-func (s *site) startUnderUnits() {
-	for _, b := range manual.Guide(s.t, stalwart) {
-		if strings.HasPrefix(b.Section, "3.") {
-			b.Text = trustSettings.ReplaceAllString(b.Text, "")
-			s.follow(b)
-		}
-	}
-	user := "stalwart"
-	if os.Getenv("ROSTER_TEST_STALWART") == "" {
-		user = "root" // the fake's store belongs to it
-	}
-	for _, node := range s.nodes {
-		s.sh(node, `rm /etc/roster/stalwart-password
-			cat >/etc/stalwart/stalwart.env
-			cat >/etc/systemd/system/stalwart.service <<-END
-			[Service]
-			ExecStart=/usr/local/bin/stalwart --config=/etc/stalwart/config.json
-			EnvironmentFile=/etc/stalwart/stalwart.env
-			User=`+user+`
-			ExecReload=/bin/kill -HUP \$MAINPID
-			ReadWritePaths=/shared
-			KillMode=process
-			Restart=on-failure
-			`+systemd.Sandbox+`[Install]
-			WantedBy=test.target
-			END
-			systemctl enable --now stalwart`, stalwartVariable()+"\n")
-		_ = s.logIn(node).Close()
-	}
+// restartUnit lets a Stalwart that is set up serve mail, with its default listeners and limits.
+func (s *site) restartUnit(node string) {
+	s.sh(node, "systemctl restart stalwart", "")
+	s.until(node, "ss -Hltn '( sport = :993 or sport = :8080 )'", "LISTEN", 2)
+}
+
+func (s *site) installHAProxy() {
 	s.sh("lb", "apt-get install --no-install-recommends haproxy; cat tls.crt tls.key >/etc/haproxy/site.pem", "")
 }
 
@@ -160,7 +139,7 @@ func (s *site) refusedJoinsChangeNothing() {
 	for _, wrong := range []string{
 		strings.Replace(join, " --yes", "", 1),
 		strings.Replace(join, "boss@", "nobody@", 1),
-		strings.Replace(join, "10.0.0.9", "10.0.0.0/24", 1),
+		strings.Replace(join, "--take-over", "--take-over --trust --balancer 10.0.0.0/24", 1),
 		strings.Replace(join, "postgresql-1", "local", 1),
 	} {
 		out, err := s.try("mail-4", wrong, "")

@@ -31,7 +31,7 @@ type GuideBlock struct {
 }
 
 var (
-	hostsInProse = regexp.MustCompile(`\*\*(each node|each balancer|store|lb(?:-[a-z])?|mail-\d(?: and mail-\d)?)\*\*`)
+	hostsInProse = regexp.MustCompile(`\*\*(each node|each other node|each balancer|store|lb(?:-[a-z])?|mail-\d(?: and mail-\d)?)\*\*`)
 	fileInProse  = regexp.MustCompile("(?i)(write|add to|into) `([^`]+)`")
 	heading      = regexp.MustCompile(`(?m)^##+ (.*)`)
 )
