@@ -8,13 +8,17 @@ func onSharedFiles() guide {
 		installPackage,
 		step{page: install, section: "2."},
 		step{page: install, section: "3."},
-		step{page: sharedFiles, section: "1.", then: func(s *site) {
+		step{page: sharedFiles, section: "1."},
+		step{page: sharedFiles, section: "2.", with: "--act", then: func(s *site) {
+			// A reader is slower than the agents' reports.
+			for _, node := range s.nodes {
+				s.until(node, "cat /var/lib/roster/agent/dovecot-peers.conf", `10\.0\.0\.1[123]`, 3)
+			}
 			s.aWrongConfigStaysAsItWas("mail-1")
 		}},
-		step{page: sharedFiles, section: "2.", then: func(s *site) {
+		step{page: sharedFiles, section: "2.", with: "--users", then: func(s *site) {
 			s.sh("mail-2", "cp -r /etc/dovecot before; roster agent enable --users --fence /etc/roster/fence --yes; diff -r before /etc/dovecot", "")
 			s.sh("mail-2", "test $(stat -c %a /etc/dovecot/doveadm-password.conf) = 600", "")
-			// A reader is slower than the agents' reports.
 			s.until("mail-1", "roster node list -o json", `"proven": *true`, 3)
 			s.until("mail-1", "roster topology import", "users: by-name", 1)
 		}},

@@ -71,14 +71,14 @@ func followPage(s *fixture, root string) {
 	})
 	s.start(s.nodes[0].address)
 
-	s.planned("the joins, and step 1", func() {
+	s.planned("the joins, and the agents' rights", func() {
 		for _, h := range s.nodes {
 			r.join(h)
 			r.awaitServices(h)
 		}
-		r.followTo("chmod 700")
+		r.followTo("enable --act")
 	})
-	s.outage("step 2", func() { r.followTo("agent enable") }) // Dovecot's reload can cut a delivery
+	s.outage("step 2", func() { r.followTo("enable --users") }) // Dovecot's reload can cut a delivery
 	s.phase("step 3", func() {
 		s.refusesStrangers(s.nodes[0]) // its node is not activated yet
 		// A reader is slower than the agents' reports.
@@ -193,7 +193,7 @@ func (r *reader) followTo(text string) {
 
 func (r *reader) follow(h *host, b manual.GuideBlock) {
 	r.t.Helper()
-	text := strings.NewReplacer("roster agent enable", "ROSTER_DOVEADM_PASSWORD=walnut roster agent enable --yes",
+	text := strings.NewReplacer("roster agent enable --users", "ROSTER_DOVEADM_PASSWORD=walnut roster agent enable --users --yes",
 		"topology apply", "topology apply --yes").Replace(b.Text)
 	switch {
 	case b.Add:
