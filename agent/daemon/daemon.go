@@ -103,8 +103,9 @@ type Observation struct {
 	// Partial is true if the running process cannot serve some service that has ports.
 	// Starting such a service requires a new process.
 	Partial bool
-	// Header says where the process that serves takes the PROXY header, or else the next process.
-	Header Header
+	// TakesHeader is true if all endpoints take the PROXY header from the balancers of Spec.Callers, whatever
+	// the config says. Without a process, it speaks of the next one.
+	TakesHeader bool
 	// PID is the process that serves, or that could be taken over. 0 means
 	// unknown.
 	PID int64
@@ -125,16 +126,6 @@ type Observation struct {
 	// Notices say what could not be observed, and which risks were found.
 	Notices []Notice
 }
-
-// Header says which endpoints take the PROXY header from balancers.
-type Header uint8
-
-// Values of Header.
-const (
-	HeaderAsConfigured Header = iota
-	HeaderNowhere
-	HeaderEverywhere
-)
 
 // Service is the state of one service.
 type Service struct {

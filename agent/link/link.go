@@ -80,7 +80,7 @@ type Link struct {
 	membership *membership
 	// claimsChanged has one element if the claims may differ from those of the session.
 	claimsChanged chan struct{}
-	// headers has the last argument of ClaimHeader for each daemon.
+	// headers has the last headerClaim for each daemon.
 	headers sync.Map
 	// balancerPort is nil before ClaimBalancerPort.
 	balancerPort atomic.Pointer[string]

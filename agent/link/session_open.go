@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"roster/agent/daemon"
 	"roster/client"
 	v1 "roster/proto/roster/v1"
 )
@@ -152,10 +151,14 @@ func (l *Link) ClaimMode(daemon string, mode v1.ChangeMode) {
 	}
 }
 
-// ClaimHeader says which of a daemon's endpoints are claimed with the PROXY header.
-func (l *Link) ClaimHeader(name string, header daemon.Header) {
-	last, _ := l.headers.Swap(name, header)
-	if was, _ := last.(daemon.Header); was != header {
+// headerClaim has the arguments of ClaimHeader.
+type headerClaim struct{ nowhere, everywhere bool }
+
+// ClaimHeader says whether none of a daemon's endpoints take the PROXY header, or all. Otherwise the config holds.
+func (l *Link) ClaimHeader(daemon string, nowhere, everywhere bool) {
+	header := headerClaim{nowhere, everywhere}
+	last, _ := l.headers.Swap(daemon, header)
+	if was, _ := last.(headerClaim); was != header {
 		l.noteNewClaims()
 	}
 }
@@ -181,12 +184,13 @@ func (l *Link) claimsNow() *v1.NodeClaims {
 	}
 	for _, c := range claims.GetServices() {
 		c.ChangeMode = l.held.mode(c.GetDaemon())
-		header, _ := l.headers.Load(c.GetDaemon())
+		last, _ := l.headers.Load(c.GetDaemon())
+		header, _ := last.(headerClaim)
 		for _, e := range c.GetEndpoints() {
-			switch header {
-			case daemon.HeaderNowhere:
+			switch {
+			case header.nowhere:
 				e.ProxyProtocol = v1.ProxyProtocol_PROXY_PROTOCOL_UNSPECIFIED
-			case daemon.HeaderEverywhere:
+			case header.everywhere:
 				e.ProxyProtocol = cmp.Or(e.GetProxyProtocol(), v1.ProxyProtocol_PROXY_PROTOCOL_V2)
 			}
 		}

@@ -78,5 +78,5 @@ type Goals interface {
 // Claims takes what members must know about a running daemon. See link.Link.
 type Claims interface {
 	ClaimMode(daemon string, mode v1.ChangeMode)
-	ClaimHeader(name string, header daemon.Header)
+	ClaimHeader(daemon string, nowhere, everywhere bool)
 }

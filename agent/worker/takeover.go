@@ -23,7 +23,7 @@ func (w *Worker) beginTakeover(d *filev1.DaemonConfig, spec daemon.Spec) {
 		w.formerUnit = formerunit.Named(unit)
 	}
 	w.withoutHeader = mailserver.WithoutHeader(spec.Dir)
-	w.claimHeader(daemon.HeaderAsConfigured)
+	w.claimHeader(false)
 }
 
 // followOwner lets either the daemon's former unit or the agent restart it, never both and never none. The
@@ -60,9 +60,6 @@ func (w *Worker) canStart(ctx context.Context, facts *decide.Daemon) bool {
 
 // claimHeader tells the members what the driver has seen. It also keeps balancers from sending a PROXY header to
 // a process that started before it was to expect one.
-func (w *Worker) claimHeader(seen daemon.Header) {
-	if w.withoutHeader.PID != 0 && w.withoutHeader.Alive() {
-		seen = daemon.HeaderNowhere
-	}
-	w.host.Claims.ClaimHeader(w.name, seen)
+func (w *Worker) claimHeader(everywhere bool) {
+	w.host.Claims.ClaimHeader(w.name, w.withoutHeader.PID != 0 && w.withoutHeader.Alive(), everywhere)
 }

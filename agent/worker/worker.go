@@ -196,7 +196,7 @@ func (w *Worker) Step(ctx context.Context, goal decide.Goal) time.Duration {
 	}
 	facts := w.observe(ctx, goal)
 	if !facts.Unseen {
-		w.claimHeader(facts.Seen.Header)
+		w.claimHeader(facts.Seen.TakesHeader)
 	}
 	w.followOwner(ctx, &facts)
 	plan := decide.Step(facts)

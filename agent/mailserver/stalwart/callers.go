@@ -93,14 +93,14 @@ func (d *Driver) mayReplaceUnasked(p local.Process) bool {
 // observeCallers says whether the endpoints take the header, and asks for a Set if the settings or the process are old.
 func (d *Driver) observeCallers(ctx context.Context, p local.Process, o *daemon.Observation) {
 	state := &d.callers
-	o.Header = d.header(p)
+	callers, _ := d.local.Callers()
+	o.TakesHeader = control.TakesHeader(p) || p.PID == 0 && len(callers.Balancers) > 0
 	if want := d.local.Wanted(); !o.Running || want != nil && !want.Runs() {
 		state.admission.Store(nil)
 		return
 	}
 	state.mu.Lock()
 	defer state.mu.Unlock()
-	callers, _ := d.local.Callers()
 	isCompared := d.compareCallers(ctx, p)
 	isOld := d.hasOldProxies(p)
 	replaces := isOld && d.mayReplaceUnasked(p)
@@ -141,15 +141,6 @@ func (d *Driver) Admission(ctx context.Context) mailserver.Admission {
 
 func (d *Driver) hasHeaderInConfig() bool {
 	return slices.ContainsFunc(d.local.Spec.Endpoints(nil), func(e *v1.Endpoint) bool { return e.GetProxyProtocol() != 0 })
-}
-
-// header says where a process takes the PROXY header. Without a process, it speaks of the next one.
-func (d *Driver) header(p local.Process) daemon.Header {
-	callers, _ := d.local.Callers()
-	if control.TakesHeader(p) || p.PID == 0 && len(callers.Balancers) > 0 {
-		return daemon.HeaderEverywhere
-	}
-	return daemon.HeaderAsConfigured
 }
 
 // noteWithoutHeader lets balancers use a process without the header, if it started before Stalwart trusted any.

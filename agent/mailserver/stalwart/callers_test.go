@@ -107,7 +107,7 @@ func TestContractTheSettingsFollowTheCallersAndNoSessionEnds(t *testing.T) {
 
 	session := greeted(t, client, "")
 	callers = daemon.Callers{Balancers: []netip.Addr{netip.MustParseAddr(balancer.Address)}, Verifiers: []netip.Addr{netip.MustParseAddr(verifier)}}
-	if o := n.finish(d); o.PID != first.PID || o.Header != daemon.HeaderAsConfigured || admits() {
+	if o := n.finish(d); o.PID != first.PID || o.TakesHeader || admits() {
 		t.Errorf("beside a session: %+v", o)
 	}
 	expect(balancer.Address, "proxy", "never banned", "without a limit")
@@ -115,7 +115,7 @@ func TestContractTheSettingsFollowTheCallersAndNoSessionEnds(t *testing.T) {
 
 	_ = session.Close()
 	n.eventually("the process without sessions is replaced", func() error {
-		if o := n.finish(d); o.PID == first.PID || o.Header != daemon.HeaderEverywhere || !admits() {
+		if o := n.finish(d); o.PID == first.PID || !o.TakesHeader || !admits() {
 			return fmt.Errorf("observed %+v", o)
 		}
 		return nil
