@@ -20,7 +20,7 @@ var readVerbs = []string{"Get", "List", "Plan", "Diff", "Read", "Check", "Watch"
 var idempotentWrites = []string{
 	v1.MaintenanceService_NextMaintenanceNodes_FullMethodName,
 	v1.BackendService_ReportRenderer_FullMethodName,
-	v1.BackendService_ReportAddresses_FullMethodName,
+	v1.HostService_ReportAddresses_FullMethodName,
 	v1.VerifyService_ReportVerifier_FullMethodName,
 }
 

@@ -39,7 +39,7 @@ func TestOnlyTheHolderOfABalancersTokenNamesItsAddresses(t *testing.T) {
 	}
 	report := func(folder string) ([]string, error) {
 		request := &v1.ReportAddressesRequest{Sources: []string{"192.0.2.9"}}
-		answer, err := v1.NewBackendServiceClient(g.client(folder, address)).ReportAddresses(g.within(), request)
+		answer, err := v1.NewHostServiceClient(g.client(folder, address)).ReportAddresses(g.within(), request)
 		return answer.GetAddresses(), err
 	}
 	wantTrusted := func(who, folder string) {

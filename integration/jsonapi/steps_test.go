@@ -104,7 +104,7 @@ func (s *story) reports() {
 	s.call("BackendService/ReportRenderer", object{
 		"name": "lb-1", "unusable": []object{{"service": "imap", "error": "connection refused", "nodes": []string{"node-1"}}},
 	}, "index")
-	s.call("BackendService/ReportAddresses", object{"sources": []string{"192.0.2.9"}})
+	s.call("HostService/ReportAddresses", object{"sources": []string{"192.0.2.9"}})
 	s.call("VerifyService/ReportVerifier", object{"name": "office", "age": "1s500ms", "interval": "5m", "round": object{
 		"start_time": time.Now(), "duration": "1.5ms",
 		"results": []object{{"node": "node-1", "service": "imap", "outcome": "failed", "step": "login", "answer": "NO"}},

@@ -44,6 +44,7 @@ func gatewayTo(api grpc.ClientConnInterface) (http.Handler, error) {
 		gateway.RegisterAssignmentServiceHandlerClient(ctx, mux, v1.NewAssignmentServiceClient(api)),
 		gateway.RegisterEndpointServiceHandlerClient(ctx, mux, v1.NewEndpointServiceClient(api)),
 		gateway.RegisterBackendServiceHandlerClient(ctx, mux, v1.NewBackendServiceClient(api)),
+		gateway.RegisterHostServiceHandlerClient(ctx, mux, v1.NewHostServiceClient(api)),
 		gateway.RegisterDebugServiceHandlerClient(ctx, mux, v1.NewDebugServiceClient(api)),
 		gateway.RegisterModelServiceHandlerClient(ctx, mux, v1.NewModelServiceClient(api)),
 		gateway.RegisterIncidentServiceHandlerClient(ctx, mux, v1.NewIncidentServiceClient(api)),

@@ -11,9 +11,15 @@ import (
 	"roster/server/trust/auth"
 )
 
-// ReportAddresses implements BackendService. It writes to the log only if the addresses have changed.
-func (b *backendServer) ReportAddresses(ctx context.Context, r *v1.ReportAddressesRequest) (*v1.ReportAddressesResponse, error) {
-	state, err := b.read(ctx, false)
+// hostServer implements HostService.
+type hostServer struct {
+	v1.UnimplementedHostServiceServer
+	Member
+}
+
+// ReportAddresses implements HostService. It writes to the log only if the addresses have changed.
+func (h *hostServer) ReportAddresses(ctx context.Context, r *v1.ReportAddressesRequest) (*v1.ReportAddressesResponse, error) {
+	state, err := h.read(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -23,7 +29,7 @@ func (b *backendServer) ReportAddresses(ctx context.Context, r *v1.ReportAddress
 	}
 	addresses := addressesAfter(host, r, auth.AddressOf(ctx))
 	if !slices.Equal(addresses, host.GetAddresses()) {
-		if _, err := b.Leader.writeOnce(ctx, &storev1.PutHostAddresses{Addresses: addresses}); err != nil {
+		if _, err := h.Leader.writeOnce(ctx, &storev1.PutHostAddresses{Addresses: addresses}); err != nil {
 			return nil, err
 		}
 	}

@@ -109,6 +109,7 @@ func Register(s *grpc.Server, m Member) {
 	v1.RegisterAssignmentServiceServer(s, &Assignments{Member: m})
 	v1.RegisterEndpointServiceServer(s, &Endpoints{Member: m})
 	v1.RegisterBackendServiceServer(s, &backendServer{Member: m})
+	v1.RegisterHostServiceServer(s, &hostServer{Member: m})
 	v1.RegisterVerifyServiceServer(s, &verifyServer{Member: m})
 	v1.RegisterUserGroupServiceServer(s, &userGroupServer{Member: m})
 	v1.RegisterClusterServiceServer(s, cluster)

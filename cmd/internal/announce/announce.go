@@ -56,12 +56,11 @@ type Result struct {
 func (h Host) Announce(ctx context.Context, members grpc.ClientConnInterface) (Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	api := v1.NewBackendServiceClient(members)
-	backends, err := api.GetBackends(ctx, &v1.GetBackendsRequest{})
+	backends, err := v1.NewBackendServiceClient(members).GetBackends(ctx, &v1.GetBackendsRequest{})
 	if err != nil {
 		return Result{}, err
 	}
-	answer, err := api.ReportAddresses(ctx, &v1.ReportAddressesRequest{
+	answer, err := v1.NewHostServiceClient(members).ReportAddresses(ctx, &v1.ReportAddressesRequest{
 		Sources: h.sources(backends), Own: slice.Map(h.Addresses(), netip.Addr.String),
 	})
 	isOlderMember := status.Code(err) == codes.Unimplemented || status.Code(err) == codes.PermissionDenied

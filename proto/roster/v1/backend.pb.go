@@ -1780,13 +1780,14 @@ const file_roster_v1_backend_proto_rawDesc = "" +
 	"\x14RISK_KIND_UNVERIFIED\x10\x05\x12\x1a\n" +
 	"\x16RISK_KIND_MIXED_STORES\x10\x06\x12\x19\n" +
 	"\x15RISK_KIND_WHICH_STORE\x10\a\x12\x1a\n" +
-	"\x16RISK_KIND_AWAITS_START\x10\b2\xd0\x03\n" +
+	"\x16RISK_KIND_AWAITS_START\x10\b2\xf1\x02\n" +
 	"\x0eBackendService\x12Q\n" +
 	"\vGetBackends\x12\x1d.roster.v1.GetBackendsRequest\x1a\x1e.roster.v1.GetBackendsResponse\"\x03\x90\x02\x01\x12Y\n" +
 	"\rWatchBackends\x12\x1f.roster.v1.WatchBackendsRequest\x1a .roster.v1.WatchBackendsResponse\"\x03\x90\x02\x010\x01\x12Z\n" +
-	"\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12]\n" +
-	"\x0fReportAddresses\x12!.roster.v1.ReportAddressesRequest\x1a\".roster.v1.ReportAddressesResponse\"\x03\x90\x02\x02\x12U\n" +
-	"\x0eForgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponseB!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
+	"\x0eReportRenderer\x12 .roster.v1.ReportRendererRequest\x1a!.roster.v1.ReportRendererResponse\"\x03\x90\x02\x02\x12U\n" +
+	"\x0eForgetRenderer\x12 .roster.v1.ForgetRendererRequest\x1a!.roster.v1.ForgetRendererResponse2l\n" +
+	"\vHostService\x12]\n" +
+	"\x0fReportAddresses\x12!.roster.v1.ReportAddressesRequest\x1a\".roster.v1.ReportAddressesResponse\"\x03\x90\x02\x02B!Z\x1froster/proto/roster/v1;rosterv1b\x06proto3"
 
 var (
 	file_roster_v1_backend_proto_rawDescOnce sync.Once
@@ -1864,13 +1865,13 @@ var file_roster_v1_backend_proto_depIdxs = []int32{
 	6,  // 27: roster.v1.BackendService.GetBackends:input_type -> roster.v1.GetBackendsRequest
 	8,  // 28: roster.v1.BackendService.WatchBackends:input_type -> roster.v1.WatchBackendsRequest
 	15, // 29: roster.v1.BackendService.ReportRenderer:input_type -> roster.v1.ReportRendererRequest
-	17, // 30: roster.v1.BackendService.ReportAddresses:input_type -> roster.v1.ReportAddressesRequest
-	19, // 31: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	19, // 30: roster.v1.BackendService.ForgetRenderer:input_type -> roster.v1.ForgetRendererRequest
+	17, // 31: roster.v1.HostService.ReportAddresses:input_type -> roster.v1.ReportAddressesRequest
 	7,  // 32: roster.v1.BackendService.GetBackends:output_type -> roster.v1.GetBackendsResponse
 	9,  // 33: roster.v1.BackendService.WatchBackends:output_type -> roster.v1.WatchBackendsResponse
 	16, // 34: roster.v1.BackendService.ReportRenderer:output_type -> roster.v1.ReportRendererResponse
-	18, // 35: roster.v1.BackendService.ReportAddresses:output_type -> roster.v1.ReportAddressesResponse
-	20, // 36: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	20, // 35: roster.v1.BackendService.ForgetRenderer:output_type -> roster.v1.ForgetRendererResponse
+	18, // 36: roster.v1.HostService.ReportAddresses:output_type -> roster.v1.ReportAddressesResponse
 	32, // [32:37] is the sub-list for method output_type
 	27, // [27:32] is the sub-list for method input_type
 	27, // [27:27] is the sub-list for extension type_name
@@ -1896,7 +1897,7 @@ func file_roster_v1_backend_proto_init() {
 			NumEnums:      3,
 			NumMessages:   18,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_roster_v1_backend_proto_goTypes,
 		DependencyIndexes: file_roster_v1_backend_proto_depIdxs,

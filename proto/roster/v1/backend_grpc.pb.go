@@ -21,11 +21,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	BackendService_GetBackends_FullMethodName     = "/roster.v1.BackendService/GetBackends"
-	BackendService_WatchBackends_FullMethodName   = "/roster.v1.BackendService/WatchBackends"
-	BackendService_ReportRenderer_FullMethodName  = "/roster.v1.BackendService/ReportRenderer"
-	BackendService_ReportAddresses_FullMethodName = "/roster.v1.BackendService/ReportAddresses"
-	BackendService_ForgetRenderer_FullMethodName  = "/roster.v1.BackendService/ForgetRenderer"
+	BackendService_GetBackends_FullMethodName    = "/roster.v1.BackendService/GetBackends"
+	BackendService_WatchBackends_FullMethodName  = "/roster.v1.BackendService/WatchBackends"
+	BackendService_ReportRenderer_FullMethodName = "/roster.v1.BackendService/ReportRenderer"
+	BackendService_ForgetRenderer_FullMethodName = "/roster.v1.BackendService/ForgetRenderer"
 )
 
 // BackendServiceClient is the client API for BackendService service.
@@ -41,9 +40,6 @@ type BackendServiceClient interface {
 	// ReportRenderer says whether a balancer runs the current file. From then
 	// on, status names the balancer if it fails or stops to report.
 	ReportRenderer(ctx context.Context, in *ReportRendererRequest, opts ...grpc.CallOption) (*ReportRendererResponse, error)
-	// ReportAddresses says from which addresses the caller's host reaches the nodes.
-	// It has an effect only if the host has joined as a balancer or a verifier.
-	ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error)
 	// ForgetRenderer deletes the last report of a renderer. The nodes then stop to
 	// trust its balancer.
 	ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error)
@@ -96,16 +92,6 @@ func (c *backendServiceClient) ReportRenderer(ctx context.Context, in *ReportRen
 	return out, nil
 }
 
-func (c *backendServiceClient) ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ReportAddressesResponse)
-	err := c.cc.Invoke(ctx, BackendService_ReportAddresses_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
 func (c *backendServiceClient) ForgetRenderer(ctx context.Context, in *ForgetRendererRequest, opts ...grpc.CallOption) (*ForgetRendererResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ForgetRendererResponse)
@@ -129,9 +115,6 @@ type BackendServiceServer interface {
 	// ReportRenderer says whether a balancer runs the current file. From then
 	// on, status names the balancer if it fails or stops to report.
 	ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error)
-	// ReportAddresses says from which addresses the caller's host reaches the nodes.
-	// It has an effect only if the host has joined as a balancer or a verifier.
-	ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error)
 	// ForgetRenderer deletes the last report of a renderer. The nodes then stop to
 	// trust its balancer.
 	ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error)
@@ -153,9 +136,6 @@ func (UnimplementedBackendServiceServer) WatchBackends(*WatchBackendsRequest, gr
 }
 func (UnimplementedBackendServiceServer) ReportRenderer(context.Context, *ReportRendererRequest) (*ReportRendererResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReportRenderer not implemented")
-}
-func (UnimplementedBackendServiceServer) ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method ReportAddresses not implemented")
 }
 func (UnimplementedBackendServiceServer) ForgetRenderer(context.Context, *ForgetRendererRequest) (*ForgetRendererResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ForgetRenderer not implemented")
@@ -228,24 +208,6 @@ func _BackendService_ReportRenderer_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
-func _BackendService_ReportAddresses_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ReportAddressesRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(BackendServiceServer).ReportAddresses(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: BackendService_ReportAddresses_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(BackendServiceServer).ReportAddresses(ctx, req.(*ReportAddressesRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
 func _BackendService_ForgetRenderer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ForgetRendererRequest)
 	if err := dec(in); err != nil {
@@ -280,10 +242,6 @@ var BackendService_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _BackendService_ReportRenderer_Handler,
 		},
 		{
-			MethodName: "ReportAddresses",
-			Handler:    _BackendService_ReportAddresses_Handler,
-		},
-		{
 			MethodName: "ForgetRenderer",
 			Handler:    _BackendService_ForgetRenderer_Handler,
 		},
@@ -295,5 +253,115 @@ var BackendService_ServiceDesc = grpc.ServiceDesc{
 			ServerStreams: true,
 		},
 	},
+	Metadata: "roster/v1/backend.proto",
+}
+
+const (
+	HostService_ReportAddresses_FullMethodName = "/roster.v1.HostService/ReportAddresses"
+)
+
+// HostServiceClient is the client API for HostService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// HostService takes the addresses of balancers and verifiers.
+type HostServiceClient interface {
+	// ReportAddresses says from which addresses the caller's host reaches the nodes.
+	// It has an effect only if the host has joined as a balancer or a verifier.
+	ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error)
+}
+
+type hostServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewHostServiceClient(cc grpc.ClientConnInterface) HostServiceClient {
+	return &hostServiceClient{cc}
+}
+
+func (c *hostServiceClient) ReportAddresses(ctx context.Context, in *ReportAddressesRequest, opts ...grpc.CallOption) (*ReportAddressesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportAddressesResponse)
+	err := c.cc.Invoke(ctx, HostService_ReportAddresses_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// HostServiceServer is the server API for HostService service.
+// All implementations must embed UnimplementedHostServiceServer
+// for forward compatibility.
+//
+// HostService takes the addresses of balancers and verifiers.
+type HostServiceServer interface {
+	// ReportAddresses says from which addresses the caller's host reaches the nodes.
+	// It has an effect only if the host has joined as a balancer or a verifier.
+	ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error)
+	mustEmbedUnimplementedHostServiceServer()
+}
+
+// UnimplementedHostServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedHostServiceServer struct{}
+
+func (UnimplementedHostServiceServer) ReportAddresses(context.Context, *ReportAddressesRequest) (*ReportAddressesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportAddresses not implemented")
+}
+func (UnimplementedHostServiceServer) mustEmbedUnimplementedHostServiceServer() {}
+func (UnimplementedHostServiceServer) testEmbeddedByValue()                     {}
+
+// UnsafeHostServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to HostServiceServer will
+// result in compilation errors.
+type UnsafeHostServiceServer interface {
+	mustEmbedUnimplementedHostServiceServer()
+}
+
+func RegisterHostServiceServer(s grpc.ServiceRegistrar, srv HostServiceServer) {
+	// If the following call panics, it indicates UnimplementedHostServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&HostService_ServiceDesc, srv)
+}
+
+func _HostService_ReportAddresses_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportAddressesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(HostServiceServer).ReportAddresses(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: HostService_ReportAddresses_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(HostServiceServer).ReportAddresses(ctx, req.(*ReportAddressesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// HostService_ServiceDesc is the grpc.ServiceDesc for HostService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var HostService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "roster.v1.HostService",
+	HandlerType: (*HostServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ReportAddresses",
+			Handler:    _HostService_ReportAddresses_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
 	Metadata: "roster/v1/backend.proto",
 }

@@ -109,7 +109,7 @@ var table = map[string][]identity.Role{
 	v1.BackendService_GetBackends_FullMethodName:     readers,
 	v1.BackendService_WatchBackends_FullMethodName:   readers,
 	v1.BackendService_ReportRenderer_FullMethodName:  identity.UserRoles(),
-	v1.BackendService_ReportAddresses_FullMethodName: identity.UserRoles(),
+	v1.HostService_ReportAddresses_FullMethodName:    identity.UserRoles(),
 	v1.BackendService_ForgetRenderer_FullMethodName:  operators,
 	v1.DebugService_GetProcess_FullMethodName:        admins,
 	v1.IncidentService_ListIncidents_FullMethodName:  readers,

@@ -30,11 +30,6 @@ class BackendServiceStub(object):
                 request_serializer=roster_dot_v1_dot_backend__pb2.ReportRendererRequest.SerializeToString,
                 response_deserializer=roster_dot_v1_dot_backend__pb2.ReportRendererResponse.FromString,
                 )
-        self.ReportAddresses = channel.unary_unary(
-                '/roster.v1.BackendService/ReportAddresses',
-                request_serializer=roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.SerializeToString,
-                response_deserializer=roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.FromString,
-                )
         self.ForgetRenderer = channel.unary_unary(
                 '/roster.v1.BackendService/ForgetRenderer',
                 request_serializer=roster_dot_v1_dot_backend__pb2.ForgetRendererRequest.SerializeToString,
@@ -68,14 +63,6 @@ class BackendServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
-    def ReportAddresses(self, request, context):
-        """ReportAddresses says from which addresses the caller's host reaches the nodes.
-        It has an effect only if the host has joined as a balancer or a verifier.
-        """
-        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
-        context.set_details('Method not implemented!')
-        raise NotImplementedError('Method not implemented!')
-
     def ForgetRenderer(self, request, context):
         """ForgetRenderer deletes the last report of a renderer. The nodes then stop to
         trust its balancer.
@@ -101,11 +88,6 @@ def add_BackendServiceServicer_to_server(servicer, server):
                     servicer.ReportRenderer,
                     request_deserializer=roster_dot_v1_dot_backend__pb2.ReportRendererRequest.FromString,
                     response_serializer=roster_dot_v1_dot_backend__pb2.ReportRendererResponse.SerializeToString,
-            ),
-            'ReportAddresses': grpc.unary_unary_rpc_method_handler(
-                    servicer.ReportAddresses,
-                    request_deserializer=roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.FromString,
-                    response_serializer=roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.SerializeToString,
             ),
             'ForgetRenderer': grpc.unary_unary_rpc_method_handler(
                     servicer.ForgetRenderer,
@@ -175,23 +157,6 @@ class BackendService(object):
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
     @staticmethod
-    def ReportAddresses(request,
-            target,
-            options=(),
-            channel_credentials=None,
-            call_credentials=None,
-            insecure=False,
-            compression=None,
-            wait_for_ready=None,
-            timeout=None,
-            metadata=None):
-        return grpc.experimental.unary_unary(request, target, '/roster.v1.BackendService/ReportAddresses',
-            roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.SerializeToString,
-            roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.FromString,
-            options, channel_credentials,
-            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
-
-    @staticmethod
     def ForgetRenderer(request,
             target,
             options=(),
@@ -205,5 +170,71 @@ class BackendService(object):
         return grpc.experimental.unary_unary(request, target, '/roster.v1.BackendService/ForgetRenderer',
             roster_dot_v1_dot_backend__pb2.ForgetRendererRequest.SerializeToString,
             roster_dot_v1_dot_backend__pb2.ForgetRendererResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+
+class HostServiceStub(object):
+    """HostService takes the addresses of balancers and verifiers.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ReportAddresses = channel.unary_unary(
+                '/roster.v1.HostService/ReportAddresses',
+                request_serializer=roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.SerializeToString,
+                response_deserializer=roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.FromString,
+                )
+
+
+class HostServiceServicer(object):
+    """HostService takes the addresses of balancers and verifiers.
+    """
+
+    def ReportAddresses(self, request, context):
+        """ReportAddresses says from which addresses the caller's host reaches the nodes.
+        It has an effect only if the host has joined as a balancer or a verifier.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_HostServiceServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ReportAddresses': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportAddresses,
+                    request_deserializer=roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.FromString,
+                    response_serializer=roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'roster.v1.HostService', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+
+
+ # This class is part of an EXPERIMENTAL API.
+class HostService(object):
+    """HostService takes the addresses of balancers and verifiers.
+    """
+
+    @staticmethod
+    def ReportAddresses(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/roster.v1.HostService/ReportAddresses',
+            roster_dot_v1_dot_backend__pb2.ReportAddressesRequest.SerializeToString,
+            roster_dot_v1_dot_backend__pb2.ReportAddressesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -27,13 +27,6 @@ class BackendServiceStub:
     on, status names the balancer if it fails or stops to report.
     """
 
-    ReportAddresses: grpc.UnaryUnaryMultiCallable[
-        roster.v1.backend_pb2.ReportAddressesRequest,
-        roster.v1.backend_pb2.ReportAddressesResponse]
-    """ReportAddresses says from which addresses the caller's host reaches the nodes.
-    It has an effect only if the host has joined as a balancer or a verifier.
-    """
-
     ForgetRenderer: grpc.UnaryUnaryMultiCallable[
         roster.v1.backend_pb2.ForgetRendererRequest,
         roster.v1.backend_pb2.ForgetRendererResponse]
@@ -71,16 +64,6 @@ class BackendServiceServicer(metaclass=abc.ABCMeta):
         pass
 
     @abc.abstractmethod
-    def ReportAddresses(self,
-        request: roster.v1.backend_pb2.ReportAddressesRequest,
-        context: grpc.ServicerContext,
-    ) -> roster.v1.backend_pb2.ReportAddressesResponse:
-        """ReportAddresses says from which addresses the caller's host reaches the nodes.
-        It has an effect only if the host has joined as a balancer or a verifier.
-        """
-        pass
-
-    @abc.abstractmethod
     def ForgetRenderer(self,
         request: roster.v1.backend_pb2.ForgetRendererRequest,
         context: grpc.ServicerContext,
@@ -92,3 +75,29 @@ class BackendServiceServicer(metaclass=abc.ABCMeta):
 
 
 def add_BackendServiceServicer_to_server(servicer: BackendServiceServicer, server: grpc.Server) -> None: ...
+
+class HostServiceStub:
+    """HostService takes the addresses of balancers and verifiers."""
+    def __init__(self, channel: grpc.Channel) -> None: ...
+    ReportAddresses: grpc.UnaryUnaryMultiCallable[
+        roster.v1.backend_pb2.ReportAddressesRequest,
+        roster.v1.backend_pb2.ReportAddressesResponse]
+    """ReportAddresses says from which addresses the caller's host reaches the nodes.
+    It has an effect only if the host has joined as a balancer or a verifier.
+    """
+
+
+class HostServiceServicer(metaclass=abc.ABCMeta):
+    """HostService takes the addresses of balancers and verifiers."""
+    @abc.abstractmethod
+    def ReportAddresses(self,
+        request: roster.v1.backend_pb2.ReportAddressesRequest,
+        context: grpc.ServicerContext,
+    ) -> roster.v1.backend_pb2.ReportAddressesResponse:
+        """ReportAddresses says from which addresses the caller's host reaches the nodes.
+        It has an effect only if the host has joined as a balancer or a verifier.
+        """
+        pass
+
+
+def add_HostServiceServicer_to_server(servicer: HostServiceServicer, server: grpc.Server) -> None: ...
