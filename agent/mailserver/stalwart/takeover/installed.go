@@ -109,7 +109,7 @@ func (f file) survey(ctx context.Context, entry *filev1.DaemonConfig) (s control
 	if err := ensurePassword(entry.GetStalwart().GetPasswordFile()); err != nil {
 		return s, err
 	}
-	err = f.whileStopped(ctx, entry, func(ctl *control.Control, ctx context.Context) (err error) { //nolint:revive // as a method expression
+	err = f.whileStopped(ctx, entry, func(ctl *control.Control, ctx context.Context) (err error) {
 		s, err = ctl.Survey(ctx)
 		return err
 	})
