@@ -51,6 +51,7 @@ var stalwartIsSetUp = []step{
 	{page: stalwart, section: "3.", language: "json"},
 	{page: stalwart, section: "3.", with: "@setup.json", then: func(s *site) {
 		s.changes = append(s.changes, "-u admin@example.org ", "-u admin@example.org:"+s.printedValue(`"secret":"(\w+)"`)+" ")
+		s.sh("mail-1", "touch -d yesterday /etc/stalwart/config.json", "") // as for a node that is added later
 	}},
 	{page: stalwart, section: "3.", with: "ssh mail-1"},
 }

@@ -86,12 +86,21 @@ func failedCheck(n *v1.Node) *v1.Reason {
 }
 
 // notProvable returns why a node has not passed although it may be ready, or nil. A daemon that has refused its
-// new config goes on with the old one, and would fail at its next start.
+// new config, or has not read it, goes on with the old one, and may fail at its next start.
 func notProvable(n *v1.Node) *v1.Reason {
 	if hasOldReports(n) {
 		return reasons.New(reasons.ChecksPending, "node", n.GetId())
 	}
-	return stop.WouldNotStart(n)
+	return cmp.Or(stop.WouldNotStart(n), unreadConfig(n))
+}
+
+func unreadConfig(n *v1.Node) *v1.Reason {
+	for _, d := range n.GetDaemons() {
+		if d.GetChangedConfig() != "" {
+			return reasons.New(reasons.NeedsReload, "software", d.GetName(), "nodes", n.GetId())
+		}
+	}
+	return nil
 }
 
 func hasOldReports(n *v1.Node) bool {

@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"roster/agent/daemon"
 	"roster/agent/daemon/sockets"
@@ -57,8 +58,10 @@ func isInSetup(p discover.Process) bool {
 	if err != nil || !filepath.IsAbs(config) || slices.ContainsFunc(listening, isOtherPort) {
 		return false
 	}
-	file, err := os.Stat(filepath.Join("/proc", strconv.Itoa(p.PID), "root", config))
-	return errors.Is(err, fs.ErrNotExist) || err == nil && time.Since(file.ModTime()) < p.Age()
+	// A copy may keep the time of the last change, but not that of the inode.
+	var file unix.Stat_t
+	err = unix.Stat(filepath.Join("/proc", strconv.Itoa(p.PID), "root", config), &file)
+	return errors.Is(err, fs.ErrNotExist) || err == nil && time.Since(time.Unix(file.Ctim.Unix())) < p.Age()
 }
 
 // WhileStopped lets a command change the settings of a Stalwart that does not run, through a helper. It ignores
