@@ -22,18 +22,20 @@ func (v *verifier) keepVerifying(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		verifyOver(ctx, watch, link)
+		v.verifyOver(ctx, watch, link)
 		link.Close()
 	}
 	return nil
 }
 
 // verifyOver continues a watch for reconnectEvery, and keeps this host's addresses known meanwhile.
-func verifyOver(ctx context.Context, watch *verify.Watch, link *connect.Link) {
+func (v *verifier) verifyOver(ctx context.Context, watch *verify.Watch, link *connect.Link) {
 	ctx, cancel := context.WithCancel(ctx)
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
 	defer cancel()
-	announcing.Go(func() { announce.ThisHost().Keep(ctx, link, watch.Log) })
+	host := announce.ThisHost()
+	host.Via = v.config.Plan.Via
+	announcing.Go(func() { host.Keep(ctx, link, watch.Log) })
 	watch.RunFor(ctx, link, reconnectEvery)
 }

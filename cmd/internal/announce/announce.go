@@ -37,6 +37,9 @@ type Host struct {
 	Source func(address string) string
 	// Addresses returns all that the host has now.
 	Addresses func() []netip.Addr
+	// Via has the public names through which it also reaches the nodes. If the host has such an address itself,
+	// it connects from there.
+	Via []string
 }
 
 // ThisHost returns the Host on which this process runs.
@@ -89,6 +92,9 @@ func (h Host) Keep(ctx context.Context, members grpc.ClientConnInterface, log *s
 // sources returns the addresses from which the host dials the nodes, sorted.
 func (h Host) sources(backends *v1.GetBackendsResponse) (all []string) {
 	hosts := make(map[string]bool)
+	for _, name := range h.Via {
+		hosts[name] = true
+	}
 	for _, b := range backends.GetTraffic().GetBackends() {
 		for _, s := range b.GetServers() {
 			for _, e := range s.GetEndpoints() {
