@@ -14,6 +14,7 @@ import (
 	"roster/fsm/placement"
 	"roster/fsm/whatif"
 	"roster/internal/health"
+	"roster/internal/mail/background"
 	"roster/internal/maintenance"
 	"roster/internal/node"
 	"roster/internal/slice"
@@ -101,7 +102,8 @@ func (s Site) Check(q Question) (Answer, error) {
 		}
 		accepted := q.AllowStop && maintenance.IsOutage(why)
 		drainWaits := q.Drain && why.GetCode() == reasons.ServiceStays // for the first check of another node
-		a.add(check.OK || accepted || drainWaits, why)
+		taskWaits := q.InPlace && slices.Contains(background.All(), why.GetArgs()["service"]) // that fails no client
+		a.add(check.OK || accepted || drainWaits || taskWaits, why)
 	}
 	a.add(q.AllowStop, lastInDNS(dns, nodes, floors, ids)...)
 	if !q.HostsStay {
