@@ -174,3 +174,26 @@ func TestWorkInPlaceCountsOnNoSpare(t *testing.T) {
 		}
 	})
 }
+
+func TestAConfigThatTheDaemonHasNotReadIsNotProven(t *testing.T) {
+	withoutDrains(t, false, func(s inPlaceSite) {
+		s.work = func(id string) v1.MaintenanceOutcome {
+			s.hosts[id].daemons = []*v1.DaemonReport{{Name: "mail", Running: true, ChangedConfig: "/etc/mail.conf"}}
+			return succeeded
+		}
+		s.stopsWith("n1", reasons.BakeFailed)
+		s.hasWorked("n1")
+	})
+}
+
+func TestTheOnlyNodeOfATaskTakesWorkInPlace(t *testing.T) {
+	const file = "name: t\npools: [{name: mail, services: [imap], all: true}, {name: push, services: [push], count: 1, shared: true}]\n"
+	inSiteServing(t, fsm.Schema, 3, 0, file, []string{"imap", "push"}, func(s *site) {
+		s.leader = ""
+		inPlace := settingsOf(maintenance.Command, 1)
+		inPlace.NoDrain = true
+		if obstacles := s.plan(inPlace).GetObstacles(); len(obstacles) != 0 {
+			t.Errorf("the obstacles are %q", reasons.Keys(obstacles))
+		}
+	})
+}
