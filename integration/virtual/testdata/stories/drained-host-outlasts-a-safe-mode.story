@@ -1,7 +1,7 @@
 # Three hosts with clients and a drained one lose their power. The drained one returns last. It had no clients, but
 # that says nothing about the time in which the others were silent.
 # Not every seed leads to safe mode. From schema 6, port tests would end the doubt.
-cluster imap smtp-inbound schema=5 round-trip=200 seed=8 watchdog=later
+cluster imap smtp-inbound schema=5 round-trip=200 seed=3 watchdog=later
 host mail-1 region=b store=a zone=b2
 host mail-2 region=a store=a zone=a1
 host mail-3 region=b store=a zone=b2

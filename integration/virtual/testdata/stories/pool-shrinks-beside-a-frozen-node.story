@@ -1,5 +1,5 @@
 # A pool shrinks while one of its nodes is frozen. The other node takes its drain back, and keeps the slot.
-cluster imap smtp-inbound round-trip=200 seed=1847
+cluster imap smtp-inbound round-trip=200 seed=2
 host mail-1 region=a store=a zone=a1
 host mail-2 region=b store=b zone=b1
 host mail-3 region=b store=a zone=b1
