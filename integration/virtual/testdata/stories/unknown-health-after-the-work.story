@@ -1,5 +1,5 @@
 # Before schema 5, a node first starts imap while it bakes, and its check never passes. No further work may begin.
-cluster imap smtp-inbound round-trip=100 seed=1798798731035 users=manual schema=4
+cluster imap smtp-inbound round-trip=100 seed=1 users=manual schema=4
 host mail-1 member=m1 region=a store=a zone=a1
 host mail-2 member=m2 region=a store=a zone=a2
 host mail-3 region=a store=a zone=a2
