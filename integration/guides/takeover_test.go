@@ -57,7 +57,7 @@ func takeover() guide {
 				if err := session.Do("NOOP"); err != nil {
 					s.t.Errorf("a session has ended in the takeover: %v", err)
 				}
-				_ = session.Close()
+				defer session.Close() // the agent replaces a process without sessions
 			}
 			s.giveBackAdopted("mail-3")
 			s.repeatJoin("mail-3")
