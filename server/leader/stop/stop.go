@@ -101,7 +101,7 @@ func (s Site) Check(q Question) (Answer, error) {
 			continue
 		}
 		accepted := q.AllowStop && maintenance.IsOutage(why)
-		drainWaits := q.Drain && why.GetCode() == reasons.ServiceStays // for the first check of another node
+		drainWaits := q.Drain && why.GetCode() == reasons.ServiceStays                        // for the first check of another node
 		taskWaits := q.InPlace && slices.Contains(background.All(), why.GetArgs()["service"]) // that fails no client
 		a.add(check.OK || accepted || drainWaits || taskWaits, why)
 	}
