@@ -10,7 +10,7 @@ from google.protobuf.message import Message
 
 # The first words in the names of methods that change nothing.
 _READ_VERBS = ("Get", "List", "Plan", "Diff", "Check", "Watch", "SaveSnapshot", "Simulate", "Survive", "Explain", "Compare")
-_IDEMPOTENT_WRITES = ("NextMaintenanceNodes", "ReportRenderer", "ReportVerifier")
+_IDEMPOTENT_WRITES = ("NextMaintenanceNodes", "ReportAddresses", "ReportRenderer", "ReportVerifier")
 
 
 @dataclass(frozen=True)
