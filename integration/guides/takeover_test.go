@@ -78,6 +78,7 @@ func takeover() guide {
 			s.runsUnder("mail-5", `^[1-9]`)
 			s.reboot("mail-5", `^[1-9]`)
 			s.healthy()
+			s.balancerServes(5)
 			s.sh("mail-1", "roster status\n", "")
 			if out := s.hosts["mail-4"].Run("apt-get", "purge", "roster"); strings.Contains(out, "systemctl") {
 				s.t.Errorf("the purge leaves work for the operator:\n%s", out)

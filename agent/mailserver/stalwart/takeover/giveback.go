@@ -1,16 +1,19 @@
 package takeover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 
+	"roster/agent/callers"
 	"roster/agent/config"
 	"roster/agent/host/formerunit"
 	"roster/agent/host/hosttool"
 	"roster/agent/mailserver/setup"
 	"roster/agent/mailserver/stalwart"
+	v1 "roster/proto/roster/v1"
 )
 
 // undoByHand names the settings that stalwart.Leave undoes.
@@ -66,5 +69,21 @@ func (f file) handToUnit(ctx context.Context, stopped bool) error {
 	if err != nil {
 		return err
 	}
-	return f.replaceDaemon(givenBack(f.daemon))
+	next := givenBack(f.daemon)
+	if f.knowsBalancers() { // Stalwart goes on trusting them, and only the config can say that now
+		NoteProcess(ctx, f.Path)
+		for _, s := range next.GetServices() {
+			for _, e := range s.GetEndpoints() {
+				e.ProxyProtocol = cmp.Or(e.GetProxyProtocol(), v1.ProxyProtocol_PROXY_PROTOCOL_V2)
+			}
+		}
+	}
+	return f.replaceDaemon(next)
+}
+
+// knowsBalancers reports whether the agent has heard of a host that has joined as a balancer.
+func (f file) knowsBalancers() bool {
+	known, _ := callers.Load(f.dataDir()) // a damaged file names none
+	joined, _ := known.Now()
+	return len(joined.Balancers) > 0
 }
