@@ -105,7 +105,8 @@ func (d *Driver) observeCallers(ctx context.Context, p local.Process, o *daemon.
 	isOld := d.hasOldProxies(p)
 	replaces := isOld && d.mayReplaceUnasked(p)
 
-	admission := mailserver.Admission{TakesHeader: control.TakesHeader(p) || d.hasHeaderInConfig()}
+	configHolds := d.hasHeaderInConfig() && mailserver.WithoutHeader(d.local.Spec.Dir) != p.ID
+	admission := mailserver.Admission{TakesHeader: control.TakesHeader(p) || configHolds}
 	if last := state.admission.Load(); last != nil {
 		admission.Balancers, admission.Obstacle = last.Balancers, last.Obstacle
 	}
