@@ -84,7 +84,7 @@ func (s *Server) planInclude(config, text string) ([]setup.Step, error) {
 	}}}, nil
 }
 
-// headerConfig returns the text of headerFile. It keeps the proxies that Dovecot trusts already, but for the
+// headerConfig returns the text of headerFile. It keeps the proxies that Dovecot trusts already, and removes the
 // former balancers.
 func headerConfig(settings *doveconf.Section, former []netip.Addr, wish mailserver.HeaderWish) (string, error) {
 	proxies := slices.DeleteFunc(settings.List(trustedProxies), func(proxy string) bool {
